@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * ask.c: does this smbd answer? It is asked at a socket on which it listens itself, so never
- * another node's smbd, nor another program of this node. The same goes for winbindd and samba-dcerpcd.
+ * ask.c: checks whether smbd answers. The probe goes to a socket on which this smbd itself listens, so it never reaches
+ * another node's smbd or another local program. The same goes for winbindd and samba-dcerpcd.
  */
 #include "config.h"
 #include "keeper.h"
@@ -14,14 +14,14 @@
 #include "lib/smbd/listen.h"
 
 #define MAX_WAYS 8U
-#define AGAIN_MS 50U /* while a backlog is full */
+#define AGAIN_MS 50U /* retry interval while a backlog is full */
 
 static pid_t smbd_of(const struct keeper_file *f)
 {
 	return f->keeper != 0 ? f->started_by.session[0] : 0;
 }
 
-/* Where the admin wants it to be asked (the parameter address), if it listens there */
+/* Uses the agent's parameter "address" for the probe, if smbd listens there */
 static size_t way_given(const struct keeper_file *f, const struct listen_list *l,
 			union listen_address *way)
 {
@@ -38,7 +38,7 @@ static size_t way_given(const struct keeper_file *f, const struct listen_list *l
 	return 0;
 }
 
-/* It takes no connection where it should */
+/* Reports that smbd accepts no connections where it should */
 static void not_listening_report(const struct keeper_file *f, const struct listen_list *l,
 				 struct keeper_answer *a)
 {
@@ -84,7 +84,7 @@ int keeper_ask(const struct keeper_file *f, enum smb_probe_depth depth, unsigned
 			p.result = SMB_PROBE_ANSWERS;
 		if (i > 0 && p.result != SMB_PROBE_ANSWERS &&
 		    (p.result == SMB_PROBE_UNREACHABLE || a->result != SMB_PROBE_UNREACHABLE))
-			continue; /* the first one's reason is kept */
+			continue; /* the reason from the first address is kept */
 		a->result = p.result;
 		listen_address_text(&ways[i], where, sizeof(where));
 		if (depth == SMB_PROBE_SHALLOW && p.result == SMB_PROBE_ANSWERS)
@@ -97,10 +97,10 @@ int keeper_ask(const struct keeper_file *f, enum smb_probe_depth depth, unsigned
 	return error;
 }
 
-/* winbindd makes its socket when all else has gone well: before that it ends where the domain was not
- * joined (winbindd_setup_listeners(), source3/winbindd/winbindd.c). samba-dcerpcd makes one for each pipe when it
- * knows who serves it (rpc_host_send(), source3/rpc_server/rpc_host.c). One that smbd or winbindd has started on
- * demand has left its parent, and so is the keeper's child. */
+/* winbindd creates its socket last, and exits before that if the domain was not
+ * joined (winbindd_setup_listeners(), source3/winbindd/winbindd.c). samba-dcerpcd creates a socket for each pipe once
+ * it knows the pipe's server (rpc_host_send(), source3/rpc_server/rpc_host.c). A samba-dcerpcd that smbd or winbindd
+ * has started on demand has left its parent, and so is the keeper's child. */
 bool keeper_has_socket(const struct keeper_file *f, enum keeper_daemon which,
 		       struct sockaddr_un *at)
 {
@@ -112,8 +112,8 @@ bool keeper_has_socket(const struct keeper_file *f, enum keeper_daemon which,
 	return listen_find_unix(p.pid, which == KEEPER_WINBINDD ? "/pipe" : "/np/srvsvc", at);
 }
 
-/* A connection that ends before its first request. The daemon's main process takes it, reads the end and closes
- * it; what needs a domain controller is the work of its children. So this proves as much as `wbinfo --ping`, and
+/* Connects, and ends the connection without a request. The daemon's main process accepts it, reads EOF and closes
+ * it; only its children need a domain controller. So this proves as much as `wbinfo --ping`, and
  * needs no protocol, whose format changes with Samba's version. */
 bool keeper_is_silent(const struct keeper_file *f, enum keeper_daemon which,
 		      unsigned int timeout_ms)
@@ -140,9 +140,10 @@ bool keeper_is_silent(const struct keeper_file *f, enum keeper_daemon which,
 }
 
 /*
- * Before its start smbd will listen at all addresses, unless smb.conf says otherwise: then only who
- * listens at all of them is surely in its way. Once it runs: who is where it is, too (Samba sets
- * SO_REUSEPORT, so the kernel lets two of them share the clients), or who keeps it off the port.
+ * Whether another listener conflicts with smbd. Before smbd starts, any listener on the port does, unless smb.conf
+ * restricts smbd's addresses; then only a wildcard listener is a certain conflict. Once smbd runs, a listener conflicts
+ * if it keeps smbd off the port, or has the same address (Samba sets SO_REUSEPORT, so the kernel would divide the
+ * clients between them).
  */
 static bool is_rival(const struct keeper_options *o, const struct listen_list *l,
 		     const struct listen_socket *other, bool is_running)

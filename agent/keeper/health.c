@@ -5,9 +5,9 @@
  * A restart ends all connections, and what makes one node wait mostly makes all of them wait. So a silence is a
  * failure only if nothing else explains it:
  *
- * - The cluster: the daemon is not active, another node is silent, or a process there keeps a record. Who is
- *   silent is asked twice, briefly and then for the rest of the time, and the daemon is looked at behind each. A
- *   wait that ends just before one of these looks has not made the other question fail.
+ * - The cluster: the daemon is not active, another node is silent, or a process there keeps a record. A silent process
+ *   is asked twice, briefly and then for the rest of the time, and the daemon's state is read after each question. A
+ *   wait that ends just before one of these readings has not made the other question fail.
  * - A pause of this node. It spoils one of the two questions at most; the second one does not count if the pause
  *   has taken its time, or has lasted beyond its end.
  * - The name server, which often is the domain controller. With a keytab (kerberos method), smbd before 4.21 looks
@@ -17,20 +17,20 @@
 #include "config.h"
 #include "keeper.h"
 
-#define STATUS_MS 1500U /* at the daemon */
-#define LATE_MS	  1000U /* who wakes up that much too late was paused */
+#define STATUS_MS 1500U /* timeout for the daemon's state */
+#define LATE_MS	  1000U /* waking up this late means that the node was paused */
 
 struct health {
 	const char *run_dir;
 	const struct keeper_file *f;
 	unsigned int brief_ms, status_ms;
-	uint64_t last_ms; /* when the last question has to be over */
+	uint64_t last_ms; /* deadline of the last question */
 	struct keeper_answer *a;
-	enum keeper_holdup holdup; /* the worst one that was seen */
+	enum keeper_holdup holdup; /* the worst holdup so far */
 	char holdup_text[256];
 };
 
-/* For a second question: what is left, but enough for a daemon that is well */
+/* Timeout of a second question: the remaining time, but at least what a healthy daemon needs */
 static unsigned int rest_ms(const struct health *h)
 {
 	uint64_t now = monotonic_ms();
@@ -38,7 +38,7 @@ static unsigned int rest_ms(const struct health *h)
 	return now + h->status_ms < h->last_ms ? (unsigned int)(h->last_ms - now) : h->status_ms;
 }
 
-/* For a first question, which is shorter when an earlier daemon was slow */
+/* Timeout of a first question. It is shorter if an earlier daemon was slow. */
 static unsigned int first_ms(const struct health *h)
 {
 	return (unsigned int)keeper_earlier(h->brief_ms, rest_ms(h));
@@ -56,7 +56,7 @@ static void holdup_check(struct health *h)
 		h->holdup = holdup;
 }
 
-/* The second question, which had given_ms, got no answer either: whether that is the failure `hangs` */
+/* Decides whether to report the failure `hangs`, after the second question has also got no answer within given_ms */
 static enum keeper_reason silence_judge(struct health *h, enum keeper_reason hangs,
 					unsigned int given_ms)
 {

@@ -8,8 +8,8 @@
  * smbd, winbindd and their children stay in their session, whose number is given to no other
  * process as long as one is in it; some of them write their title over the environment.
  * samba-dcerpcd and what it starts make a session of their own, and have the mark. Any other holder
- * of such a lock is foreign: somebody else has started a smbd with the same lock directory. It is
- * told of, and never touched.
+ * of such a lock is foreign: somebody else has started a smbd with the same lock directory. Such a process is reported,
+ * and never touched.
  */
 #include "config.h"
 #include "keeper.h"
@@ -19,7 +19,7 @@
 #include <stdlib.h>
 #include "lib/smbd/process.h"
 
-#define PASS_MS 50U /* between two looks at what was killed */
+#define PASS_MS 50U /* interval of checks on the killed processes */
 
 static enum keeper_whose owner_of(const struct process *p, const struct keeper_id *by)
 {
@@ -36,7 +36,7 @@ static enum keeper_whose owner_of(const struct process *p, const struct keeper_i
 	for (size_t i = 0; i < sizeof(sessions) / sizeof(sessions[0]); i++) {
 		if (sessions[i] == 0 || p->session != sessions[i])
 			continue;
-		/* after the last process of a session its number may be given to another one */
+		/* A session's id may be reused after its last process has exited */
 		return !process_find(sessions[i], &leader) || process_has_variable(&leader, mark) ||
 			       (leader.pid == by->keeper.pid && leader.start == by->keeper.start)
 			   ? KEEPER_OURS
@@ -45,8 +45,7 @@ static enum keeper_whose owner_of(const struct process *p, const struct keeper_i
 	return KEEPER_FOREIGNERS;
 }
 
-/* Who is there of these: winbindd may be somebody else's when this resource has none, and then is
- * nobody's concern */
+/* Finds the lock holders. If this resource runs no winbindd, somebody else's winbindd is ignored. */
 int keeper_holders(const char *lock_dir, bool has_winbindd, const struct keeper_id *started_by,
 		   enum keeper_whose which, struct process_list *l)
 {
@@ -71,13 +70,13 @@ int keeper_holders(const char *lock_dir, bool has_winbindd, const struct keeper_
 	return error;
 }
 
-/* Whether the run file tells of a smbd of which something may be left */
+/* Whether the run file names an smbd that may have left processes behind */
 bool keeper_may_have_left(const struct keeper_file *f)
 {
 	return f->state != KEEPER_STATE_NONE && f->state != KEEPER_STATE_STOPPED;
 }
 
-/* What is left of the smbd that the run file tells of */
+/* Finds the remaining processes of the smbd that the run file names */
 int keeper_left_of(const struct keeper_options *o, const struct keeper_file *f,
 		   struct process_list *l)
 {
@@ -87,8 +86,8 @@ int keeper_left_of(const struct keeper_options *o, const struct keeper_file *f,
 				       : 0;
 }
 
-/* Those of *killed that still live and are not in *l are added to it. A process that ends gives up
- * its locks first, and can be seen for a moment after that. */
+/* Adds the processes of *killed that still exist and are not in *l. An exiting process releases its locks first, and
+ * stays visible for a moment. */
 static int add_living(struct process_list *l, const struct process_list *killed)
 {
 	for (size_t i = 0; i < killed->n; i++) {
@@ -111,7 +110,7 @@ static int add_living(struct process_list *l, const struct process_list *killed)
 	return 0;
 }
 
-/* Kills what is left until nothing is, or the time is up; *l is what is left then */
+/* Kills the remaining processes until none is left or the time is up. *l then lists the survivors. */
 int keeper_kill_left(const struct keeper_options *o, const struct keeper_file *f,
 		     struct process_list *l, uint64_t deadline_ms)
 {

@@ -22,7 +22,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* These bring large libraries, of a storage system or of the domain controller, which would slow down every fork */
+/* These modules load large libraries, of a storage system or of the domain controller, which would slow down every
+ * fork */
 static const char *const large[] = { "ceph",	   "ceph_new",	 "ceph_rgw", "glusterfs",
 				     "dfs_samba4", "posix_eadb", "samba4",   NULL };
 
@@ -80,7 +81,7 @@ __attribute__((constructor)) static void preload(void)
 	if (symbol != NULL) { /* otherwise this is a wrapper, which has yet to start smbd */
 		memcpy(&modules_directory, &symbol, sizeof(symbol));
 		modules_load(modules_directory());
-		/* It has to speak the protocol of the winbindd that runs */
+		/* The NSS module has to speak the protocol of the winbindd that runs */
 		(void)dlopen("libnss_winbind.so.2", RTLD_NOW);
 		environment_restore();
 	}

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * recall.c: a start that has given up waiting for the daemon is tried again when that is active.
+ * recall.c: a start that has given up waiting for the daemon is tried again once the daemon is active.
  *
- * While a start goes on, Pacemaker begins no other, not that of the daemon on a node that has just come
- * back either, and after a restart of the whole cluster this may be what the daemon here waits for. So
- * the start has to give up soon. Pacemaker would try it again after the failure-timeout, long after the
- * daemon is active: so a process stays behind that waits for the daemon and then has Pacemaker forget
- * the failure. It belongs to no smbd, and the stop that follows a failed start leaves it alone.
+ * While one start is in progress, Pacemaker begins no other, not even the daemon's on a node that has just come back.
+ * After a restart of the whole cluster, the local daemon may be waiting for exactly that node. So the start has to give
+ * up soon. Pacemaker would try it again after the failure-timeout, long after the daemon is active: so a process stays
+ * behind that waits for the daemon and then has Pacemaker forget the failure. It belongs to no smbd, and the stop that
+ * follows a failed start leaves it alone.
  *
  * It also waits for persistent databases whose newest version is missing. That may take an admin hours, so it has no
  * timeout, and ends with the daemon.
@@ -21,7 +21,7 @@
 #include "lib/fd.h"
 #include "daemon/common/supervisor_ask.h"
 
-#define NOTED_MS   2000U /* until Pacemaker has noted the failure that it is to forget */
+#define NOTED_MS   2000U /* time for Pacemaker to record the failure, before it is cleared */
 #define REQUEST_MS 1000U
 
 static bool lacks_data(const char *run_dir)
@@ -49,8 +49,8 @@ static bool wait_ready(const char *run_dir)
 		    !(is_for_data && lacks_data(run_dir)))
 			return true;
 		if (error != 0 && error != -ETIMEDOUT && supervisor_is_locked(run_dir) == 0)
-			return false; /* it was stopped: its next start is followed by one of smbd */
-		/* Where waiting does not help, it answers at once: an admin may still mend it */
+			return false; /* the daemon was stopped; smbd will start after its next start */
+		/* The daemon answers at once if waiting cannot help, but an admin may still fix the cause */
 		(void)process_wait(-1, next_ms);
 	}
 }
@@ -83,7 +83,7 @@ int keeper_recall(const struct keeper_options *o)
 
 	if (o->node == NULL)
 		return 0;
-	/* a file of its own has the lock that keeps them from being two */
+	/* A lock on a separate file ensures that only one such process exists */
 	(void)snprintf(name, sizeof(name), "%s.recall", o->name);
 	waiter.name = name;
 	pid = fork();
@@ -91,7 +91,7 @@ int keeper_recall(const struct keeper_options *o)
 		return pid > 0 ? 0 : 1;
 	fd = keeper_file_lock(waiter.run_dir, waiter.name);
 	if (fd < 0)
-		_exit(EXIT_SUCCESS); /* one waits already */
+		_exit(EXIT_SUCCESS); /* another process is already waiting */
 	for (int other = STDERR_FILENO + 1; other < fd; other++)
 		(void)close(other);
 	(void)close_range((unsigned int)fd + 1, ~0U, 0);

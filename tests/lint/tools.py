@@ -49,7 +49,8 @@ def kind(path):
 
 
 def compiler_flags(scratch):
-    """The warnings of configure.ac and the folders of its libraries; config.h is an empty one in the scratch folder."""
+    """The warnings of configure.ac and the directories of its libraries; config.h is an empty one in the scratch
+    directory."""
     with open("configure.ac", encoding="utf-8") as f:
         configure = f.read()
     warnings = re.search(r'^COTDB_CFLAGS="(-.*)"$', configure, re.M)[1]

@@ -8,7 +8,7 @@
 
 What is done in one is gone when it ends, processes included, and any number can be there at once: each is an
 overlay (overlayfs) above a base system that is made once and kept in /var/cache/cotdb-tests, or $COTDB_ROOTS, and
-so are the packages. The folder may be deleted when nothing runs. The network, /dev and /sys are the machine's own.
+so are the packages. The directory may be deleted when nothing runs. The network, /dev and /sys are the machine's own.
 
 Nothing is changed from outside in the layers of a root that runs: Linux calls the result undefined
 (Documentation/filesystems/overlayfs.rst, "Changes to underlying filesystems"). So each has links to the packages.
@@ -35,7 +35,7 @@ NO_DOCUMENTS = "/etc/dpkg/dpkg.cfg.d/tests"
 ENV = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "LANG": "C.UTF-8",
        "DEBIAN_FRONTEND": "noninteractive", "IN_DEBIAN_ROOT": "yes"}
 
-# $1: the run's folder, $2: the layers; then pairs of a folder here and its place inside, which are bound
+# $1: the run's directory, $2: the layers; then pairs of a directory here and its place inside, which are bound
 MOUNT = r"""
 run=$1 layers=$2; shift 2
 mount -t overlay -o "lowerdir=$layers,upperdir=$run/upper,workdir=$run/work" root "$run/root"
@@ -141,7 +141,7 @@ def apt_settings():
 
 
 def base(release):
-    """The minimal system's folder; makes it when it is missing."""
+    """The minimal system's directory; makes it when it is missing."""
     place = f"{CACHE}/{release}"
     with locked(release):
         if not os.path.exists(place):
@@ -201,7 +201,7 @@ def with_backports(release, groups):
 
 
 def sweep():
-    """Runs whose process was killed have left their folders."""
+    """Runs whose process was killed have left their directories."""
     for directory in glob.glob(CACHE + "/run-*/"):
         with contextlib.suppress(OSError), open(directory + "lock") as f:
             fcntl.flock(f, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -209,10 +209,11 @@ def sweep():
 
 
 class DebianRoot:
-    """folder: what it has here: tmp/ is its /tmp, upper/ what differs from the base."""
+    """directory: what it has here: tmp/ is its /tmp, upper/ what differs from the base."""
 
     def __init__(self, release, groups=(), binds=(), layers=()):
-        """binds: (folder here, its place inside) that it shares; layers: what lies above the base, the highest first"""
+        """binds: (directory here, its place inside) that it shares; layers: what lies above the base, the highest
+        first"""
         if release not in (OLDEST, *RELEASES, BACKPORTS):
             raise NoRoot(f"there is no Debian {release} for tests, but {OLDEST}, {', '.join(RELEASES)} and {BACKPORTS}")
         if is_inside():
@@ -233,7 +234,7 @@ class DebianRoot:
         if os.environ.get("TESTS_USED") and not self.layers:        # see inputs.py
             with open(os.environ["TESTS_USED"], "a") as notes:
                 notes.write(f"file {layers[0]}/var/lib/dpkg/status\nsource tools/install-packages\n")
-        with locked("runs"):        # nobody sweeps a folder that is not locked yet
+        with locked("runs"):        # nobody sweeps a directory that is not locked yet
             sweep()
             self.directory = tempfile.mkdtemp(prefix="run-", dir=CACHE)
             self.lock = open(self.directory + "/lock", "w")

@@ -2,7 +2,7 @@
 """in_release.py: programs of this checkout inside a Debian of another release (debian_root.py).
 
 It has a copy of the checkout, at the same path, so that what autoconf and make write for one release does not meet
-the other's. The copy stays in build-RELEASE/ and has its build folder in itself: the next run builds only what has
+the other's. The copy stays in build-RELEASE/ and has its build directory in itself: the next run builds only what has
 changed. A release and its backports have one copy: they differ only in Samba.
 """
 import fcntl

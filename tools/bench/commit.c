@@ -2,8 +2,8 @@
 /*
  * commit.c: the commit benchmark: transactions that store one record, on all nodes and their disks.
  *
- * Each client has a persistent database of its own: transactions of one database never meet, for
- * its clients lock it.
+ * Each client has a persistent database of its own: transactions of one database never overlap, because its clients
+ * lock it.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,7 +31,7 @@ static int commit_one(struct cotdb_db *db, uint64_t number)
 
 static bool commit_work(struct crew_client *c)
 {
-	uint64_t number = monotonic_ns(); /* what no earlier run has stored */
+	uint64_t number = monotonic_ns(); /* a value that no earlier run has stored */
 	struct cotdb_db *db;
 	char name[128];
 	int error;

@@ -16,14 +16,14 @@
 
 #define PAUSE_NS 100000L
 
-/* With the record locked: its number grows whenever it comes to another node */
+/* Counts a turn. The record is locked; its rsn grows whenever it moves to another node. */
 static void turn_count(struct crew_client *node, uint64_t rsn)
 {
 	node->turns += rsn != node->rsn;
 	node->rsn = rsn;
 }
 
-/* What cotdb_fetch_lock() does; *calls: how often the daemon had to bring the record */
+/* Like cotdb_fetch_lock(), but counts in *calls how often the daemon had to fetch the record */
 static int lock_counting(struct cotdb_db *db, struct cotdb_key k, struct cotdb_record *r,
 			 uint64_t *calls)
 {
@@ -85,7 +85,7 @@ static bool contend_work(struct crew_client *c)
 	return true;
 }
 
-/* What the record counts */
+/* Reads the counter in the record */
 static bool counter_read(const struct bench_options *o, uint64_t *counter)
 {
 	struct cotdb *h = bench_connect(o->sockets[0]);
@@ -110,7 +110,7 @@ static bool counter_read(const struct bench_options *o, uint64_t *counter)
 	return is_ok;
 }
 
-/* Jain's index of how often each node had it: 1 when all had it as often, 1/n when one always did */
+/* Jain's index of the nodes' turns with the record: 1 if all had equally many, 1/n if one node had them all */
 static double fairness(const struct crew_client *clients, size_t n, size_t nodes)
 {
 	double sum = 0, squares = 0;

@@ -29,7 +29,7 @@ bool crew_start(struct crew_client *c)
 {
 	char x = 0;
 
-	/* The end of a pipe is the start: it comes to all at once */
+	/* EOF on a pipe is the start signal, because it reaches all clients at once */
 	if (write(c->ready_fd, &x, 1) != 1 || read(c->start_fd, &x, 1) != 0)
 		return false;
 	c->end_ns = monotonic_ns() + (uint64_t)(c->o->seconds * 1e9);
@@ -66,7 +66,7 @@ static bool clients_begin(struct crew_client *clients, size_t n, crew_work *work
 
 	while (begun < n && client_begin(&clients[begun], work, ready, start))
 		begun++;
-	close(ready[1]); /* it ends when a client has ended without a word */
+	close(ready[1]); /* EOF then shows that a client has exited without reporting */
 	while (prepared < begun && read(ready[0], &x, 1) == 1)
 		prepared++;
 	return prepared == n;

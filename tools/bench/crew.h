@@ -10,29 +10,28 @@
 
 struct crew_client {
 	const struct bench_options *o;
-	size_t socket; /* index of its node's */
+	size_t socket; /* index of its node's socket */
 	struct cotdb *h;
 	uint64_t end_ns;
-	/* what it has done: the parent sees that, too */
+	/* Results, in memory that is shared with the parent */
 	uint64_t operations;
 	struct histogram latency;
 	bool is_ok;
 	uint64_t calls, misses, longest_calls; /* contend.c */
-	/* contend.c: of the first client of a node, for all there */
+	/* contend.c: kept in a node's first client, for all clients of that node */
 	uint64_t rsn, turns;
 	struct crew_client *node;
 	/* private */
 	int ready_fd, start_fd;
 };
 
-/* What a client does: connected as it is, it prepares, calls crew_start(), and works until
- * crew_is_over() */
+/* A client's work, called once it is connected: it prepares, calls crew_start(), and works until crew_is_over() */
 typedef bool crew_work(struct crew_client *c);
 
 /* Memory for n clients, which the processes share, or NULL; the caller sets .socket of each */
 struct crew_client *crew_new(size_t n);
 void crew_free(struct crew_client *clients, size_t n);
-/* Runs them all to the end; whether all were ok. *seconds is how long they worked */
+/* Runs all clients to the end, and returns whether all have succeeded. *seconds is how long they worked. */
 bool crew_run(const struct bench_options *o, struct crew_client *clients, size_t n, crew_work *work,
 	      double *seconds);
 /* Waits until all clients are prepared */

@@ -32,7 +32,7 @@ size_t fill_key(const struct bench_options *o, char key[FILL_KEY_SIZE], const ch
 				whose, number);
 }
 
-/* 0; -EAGAIN: it is not here */
+/* Returns 0, or -EAGAIN if the record is not on this node */
 static int record_fill(struct filler *f, uint64_t number)
 {
 	static const uint8_t value[FILL_VALUE_BYTES];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* fill.h: --records records spread over the nodes, each made where it is to be */
+/* fill.h: spreads --records records over the nodes, creating each on the node that is to own it */
 #ifndef COTDB_BENCH_FILL_H
 #define COTDB_BENCH_FILL_H
 
@@ -9,12 +9,12 @@
 #define FILL_VALUE_BYTES 100
 #define FILL_WAIT_MS	 60000
 
-/* How many each node gets */
+/* Number of records for each node */
 uint32_t fill_share(const struct bench_options *o);
-/* The key of a record of a node ("0" is the first socket's) or of a kind of its own; its length */
+/* Builds the key of a record of a node ("0" is the first socket's) or of a kind of its own. Returns its length. */
 size_t fill_key(const struct bench_options *o, char key[FILL_KEY_SIZE], const char *whose,
 		uint64_t number);
-/* Fills all nodes at the same time; what is there from an earlier run is left */
+/* Fills all nodes at the same time. Records from an earlier run stay. */
 bool fill_all(const struct bench_options *o);
 
 #endif

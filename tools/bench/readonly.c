@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * readonly.c: the readonly benchmark: how long a writer waits until the other nodes' copies of a
- * record are called in.
+ * record are revoked.
  *
  * In turn the clients of all other nodes read the record, for which a copy is enough, and the first
  * one increments it. Each read has to find what was written last.
@@ -22,11 +22,11 @@ struct readonly {
 	struct cotdb_key k;
 	struct tally tally;
 	struct histogram latency;
-	uint64_t written; /* what the record counts */
+	uint64_t written; /* the counter's last value */
 	uint64_t writes;
 };
 
-/* ctdbd has this property on each node by itself */
+/* With ctdbd, the read-only property has to be set on each node */
 static bool client_open(struct readonly *r, size_t i)
 {
 	struct cotdb_control c = { .pnn = COTDB_CURRENT_NODE,
@@ -71,7 +71,7 @@ static bool record_write(struct readonly *r)
 	return true;
 }
 
-/* The call that brings a copy is that of Samba; ctdbd gives one for no other */
+/* Uses the same call as Samba, because ctdbd grants a read-only copy for no other */
 static bool record_read(struct readonly *r, size_t i)
 {
 	struct cotdb_reply reply;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* traverse.c: the traverse benchmark: the first node's client is told all records of all nodes, again
+/* traverse.c: the traverse benchmark: the first node's client receives all records of all nodes, again
  * and again. */
 #include <errno.h>
 #include <inttypes.h>
@@ -30,7 +30,7 @@ static bool traverse_begin(struct cotdb *h, struct cotdb_db *db)
 	return error == 0 ? true : bench_fail(NULL, "cannot start a traverse", error);
 }
 
-/* One traverse; how many records it told */
+/* Runs one traverse, and counts the records that it delivers */
 static bool traverse_one(struct cotdb *h, struct cotdb_db *db, uint64_t *records)
 {
 	*records = 0;
@@ -75,7 +75,7 @@ static bool traverse_run(const struct bench_options *o, struct cotdb *h,
 			return false;
 		histogram_add(latency, monotonic_ns() - one_ns);
 		result->operations += records;
-		if (records < wanted) { /* others may be in the database, too */
+		if (records < wanted) { /* the database may have other records too */
 			fprintf(stderr,
 				"cotdb-bench: %" PRIu64 " records were traversed, out of %" PRIu64
 				"\n",

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * addresses_main.c: cotdb-smbd-addresses RESOURCE: a line for each address that Pacemaker keeps where
- * this smbd runs, and at which it does not listen. For the agent's log; a program of its own, because
+ * addresses_main.c: cotdb-smbd-addresses RESOURCE: prints a line for each address that Pacemaker keeps where
+ * this smbd runs, and at which it does not listen. The agent logs them. This is a separate program because
  * Pacemaker's libraries take long to load, and most smbds listen everywhere.
  */
 #include "config.h"

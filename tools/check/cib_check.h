@@ -5,7 +5,7 @@
 
 #include "findings.h"
 
-#define DEFAULT_TIMEOUT_MS 20000U /* of an operation, Pacemaker's */
+#define DEFAULT_TIMEOUT_MS 20000U /* Pacemaker's default for an operation */
 
 struct check {
 	const struct cib *cib;
@@ -21,36 +21,36 @@ static inline const char *shown(const char *text)
 
 /* Whether the value is known; if it is not, that is reported */
 bool check_is_known(const struct check *c, const char *id, const char *name, struct cib_value v);
-/* Whether it recurs while the resource runs */
+/* Whether the operation recurs while the resource runs */
 bool check_is_monitor(const struct cib_op *op);
 /* Reports a resource whose failed start is never tried again */
 void check_start_retry(const struct check *c, const struct cib_primitive *p);
-/* Any other resource: if it mounts a filesystem, its monitor and its start */
+/* Checks the monitor and the start of any other resource, if it mounts a filesystem */
 void check_filesystem_resource(const struct check *c, const struct cib_primitive *p);
-/* The options that the resource's parameters make; each that is not valid is a finding */
+/* Converts the resource's parameters to options, and adds a finding for each invalid one */
 void check_options(const struct check *c, const struct cib_primitive *p, struct options *options);
-/* A resource of ocf:cotdb:cotdbd: its clone, its operations */
+/* Checks the clone and the operations of a resource of ocf:cotdb:cotdbd */
 void check_resource(const struct check *c, const struct cib_primitive *p);
-/* Names the commands that give one option of an operation this value, and leave the others, for the finding that was
- * added last. op: NULL when it is not configured, or as good as not */
+/* Sets the last finding's fix: the commands that change one option of an operation and keep the others. op is NULL if
+ * the operation is missing, or has no effect. */
 void check_fix_op(const struct check *c, const struct cib_primitive *p, const struct cib_op *op,
 		  const char *op_name, const char *option, const char *value);
 /* The same by cibadmin, for an operation that often has several findings: one command of pcs would undo the other */
 void check_fix_op_alone(const struct check *c, const struct cib_op *op, const char *option,
 			const char *value);
-/* One that runs smbd: is it watched, and is a failed start tried again? */
+/* Checks that a resource of smbd is monitored, and that a failed start is retried */
 void check_smbd_resource(const struct check *c, const struct cib_primitive *p);
 /* Reports the clone that p is in, unless that is interleaved */
 void check_interleave(const struct check *c, const struct cib_primitive *p);
-/* The commands that remove clone-max, for the finding that was added last */
+/* Sets the last finding's fix: the commands that remove clone-max */
 void check_cure_clone_max(const struct check *c, const struct cib_primitive *p);
-/* Where Pacemaker runs the daemon, and whether it does: clone-max, remote nodes, maintenance */
+/* Checks where Pacemaker runs the daemon, and whether it does: clone-max, remote nodes, maintenance */
 void check_places(const struct check *c, const struct cib_primitive *cotdb);
-/* What stands around it: filesystem, smbd, addresses */
+/* Checks the resources around the daemon: filesystem, smbd and addresses */
 void check_service(const struct check *c);
-/* Resources that do what cotdb's agents do */
+/* Reports resources that do what cotdb's agents do */
 void check_old(const struct check *c);
-/* What has failed of the primitives for which concerned[] is true */
+/* Reports the failures of the primitives for which concerned[] is true */
 void check_status(const struct check *c, const bool *concerned);
 
 #endif

@@ -3,8 +3,8 @@
  * cib_failures.c: resources that have failed on a node and are not tried again, or are blocked, by the
  * history of operations that Pacemaker keeps in the CIB's status section.
  *
- * What a resource does now is what its last operation (by call-id) left. After a failed start that is
- * a good stop, so the fail count counts as well: at INFINITY the resource is banned from that node.
+ * A resource's current state is the result of its last operation (by call-id). After a failed start that is
+ * a successful stop, so the fail count counts as well: at INFINITY the resource is banned from that node.
  */
 #include "config.h"
 #include "cib_check.h"
@@ -58,7 +58,7 @@ static bool is_banned(const struct status *s, const xmlNode *node, size_t primit
 	return false;
 }
 
-/* By on-fail=block, or as a failed stop that nobody may fence for */
+/* Whether the resource is blocked: by on-fail=block, or by a failed stop for which its node may not be fenced */
 static bool is_blocked(const struct status *s, const struct cib_primitive *p, const xmlNode *op)
 {
 	const char *name = attr_of(op, "operation");
@@ -99,7 +99,7 @@ static void report(const struct status *s, const xmlNode *node, const struct cib
 			  cib_word(name).text);
 }
 
-/* Pacemaker looks on all nodes whether a resource runs, also where it never may and need not be installed */
+/* Pacemaker probes a resource on all nodes, even where it may never run and need not be installed */
 static bool is_of_no_use(const struct status *s, const xmlNode *node, size_t primitive,
 			 const xmlNode *op)
 {
@@ -149,8 +149,8 @@ void check_status(const struct check *c, const bool *concerned)
 		const char *state = attr_of(node, "crmd");
 		const xmlNode *lrm = child_of(child_of(node, "lrm"), "lrm_resources");
 
-		/* What a node did before it left says nothing now. From Pacemaker 2.1.7 on this is the time
-		 * since when it is there (unpack_node_online()) */
+		/* The history of a node that has left is out of date. From Pacemaker 2.1.7 on this attribute is the
+		 * time at which the node came online (unpack_node_online()) */
 		if (state != NULL && (strcmp(state, "offline") == 0 || strcmp(state, "0") == 0))
 			continue;
 		FOR_EACH_CHILD (resource, lrm, "lrm_resource")

@@ -34,7 +34,7 @@ static const struct {
 };
 #define N_KINDS (sizeof(kinds) / sizeof(kinds[0]))
 
-/* N_KINDS: it is another filesystem */
+/* Returns N_KINDS for any other filesystem */
 static size_t kind_of_type(const char *type)
 {
 	size_t i = type != NULL && type[0] != '\0' ? 0 : N_KINDS;

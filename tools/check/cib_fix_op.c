@@ -4,9 +4,9 @@
  *
  * crmsh has one for that, `configure set`. pcs has none: `resource update ID op NAME ...` removes the first operation of
  * that name and role, and makes a new one of what it is given (resource_update() in pcs/resource.py, 0.11 and 0.12). So
- * it is given all options that are set. Where that does not do, for one of several operations or one with sets of values
- * in it, Pacemaker's own cibadmin is named for both; so it is for an operation of a template or of another resource, which
- * neither finds in this one.
+ * it is given all options that are set. That does not work for one of several such operations, or for one that contains
+ * sets of values. And neither shell finds an operation that belongs to a template or to another resource. In these
+ * cases the fix uses Pacemaker's own cibadmin.
  */
 #include "config.h"
 #include "cib_check.h"
@@ -25,14 +25,14 @@ static void words_add(struct words *w, const char *name, const char *value)
 	struct cib_word word = cib_word(value);
 	int n = snprintf(w->text + w->len, sizeof(w->text) - w->len, " %s=%s", name, word.text);
 
-	/* It writes NAME for what is too long */
+	/* cib_word() writes NAME in place of a text that is too long */
 	w->is_whole = w->is_whole && n > 0 && w->len + (size_t)n < sizeof(w->text) &&
 		      (word.text[0] == '\'' || strcmp(word.text, value) == 0);
 	if (w->is_whole)
 		w->len += (size_t)n;
 }
 
-/* Whether it stands in the resource itself */
+/* Whether the operation is defined in the resource itself */
 static bool is_own(const struct cib_primitive *p, const struct cib_op *op)
 {
 	const xmlNode *of = op->xml->parent != NULL ? op->xml->parent->parent : NULL;
@@ -53,7 +53,7 @@ static bool is_only_one(const struct cib_primitive *p, const struct cib_op *op)
 	return true;
 }
 
-/* What pcs has to be given: the operation's options, this one with its new value */
+/* The arguments for pcs: all options of the operation, with the new value for this one */
 static struct words options_of(const struct cib_primitive *p, const struct cib_op *op,
 			       const char *option, const char *value)
 {

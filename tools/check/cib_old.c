@@ -2,9 +2,9 @@
 /*
  * cib_old.c: resources that were left when a cluster came from ctdbd.
  *
- * It is no help that one is stopped. What depends on it stays stopped, too, and Pacemaker still probes it: the agent
- * of ctdbd takes cotdb for a ctdbd that runs, and Samba's init scripts take the smbd of cotdb's agent for theirs, and
- * end it. No node is kept out for this, since nothing is lost by it.
+ * Stopping such a resource is not enough. What depends on it stays stopped, too, and Pacemaker still probes it: the
+ * agent of ctdbd takes cotdb for a ctdbd that runs, and Samba's init scripts take the smbd of cotdb's agent for theirs,
+ * and end it. No node is kept out for this, since nothing is lost by it.
  */
 #include "config.h"
 #include "cib_check.h"

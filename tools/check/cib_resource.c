@@ -19,7 +19,7 @@
 
 #define START_MARGIN_MS 10000U /* processes, corosync, TDB files; the agent's own 3 s */
 #define STOP_MARGIN_MS	5000U
-#define LEFT_WAIT_MS	35000U /* that a supervisor waits for corosync at its end: GROUP_SYNC_MS */
+#define LEFT_WAIT_MS	35000U /* a stopping supervisor's wait for corosync: GROUP_SYNC_MS */
 
 bool check_is_known(const struct check *c, const char *id, const char *name, struct cib_value v)
 {
@@ -87,7 +87,7 @@ static void check_clone(const struct check *c, const struct cib_primitive *p)
 /* ---- operations ---------------------------------------------------------------------------------
  */
 
-/* The one that Pacemaker takes for it: start and stop have the interval 0 */
+/* The operation that Pacemaker uses for this action. Start and stop have the interval 0. */
 static const struct cib_op *op_of(const struct cib_primitive *p, const char *name)
 {
 	for (size_t i = 0; i < p->n_ops; i++) {
@@ -173,7 +173,7 @@ static void check_monitors(const struct check *c, const struct cib_primitive *p)
 				  "%s monitor interval=%ds timeout=%ds",
 				  id.text, LAYOUT_MONITOR_S, LAYOUT_SMBD_TIMEOUT_S, id.text,
 				  LAYOUT_MONITOR_S, LAYOUT_SMBD_TIMEOUT_S);
-	/* That smbd ends is noticed by its agent's keeper */
+	/* The agent's keeper notices when smbd exits */
 	if (!is_fenced && c->f->n > before)
 		c->f->list[before].severity = CIB_WARNING;
 }
@@ -237,8 +237,8 @@ static void check_operations(const struct check *c, const struct cib_primitive *
 				 shown(p->id), v.text);
 		check_fix_op(c, p, stop, "stop", "on-fail", "fence");
 	}
-	/* Files left from before are retired (twice the time-out when holders are killed), the lock is tried and
-	 * confirmed. For other nodes a start waits a few seconds only, whatever state_timeout and the token are. */
+	/* A start retires leftover files (which takes twice the timeout if holders are killed), and tries and confirms
+	 * the lock. It waits only a few seconds for other nodes, regardless of state_timeout and the token. */
 	check_timeout(c, p, "start", CIB_RULE_START_TIMEOUT,
 		      2 * ms[OPTION_retire_timeout] + 2 * ms[OPTION_lock_timeout] +
 			  START_MARGIN_MS);
@@ -270,7 +270,7 @@ void check_smbd_resource(const struct check *c, const struct cib_primitive *p)
 /* ---- parameters ---------------------------------------------------------------------------------
  */
 
-/* Whether it is valid. The text that options then has for it does not last. */
+/* Returns whether the parameter is valid. The text that this stores in options does not stay valid. */
 static bool check_option(const struct check *c, const struct cib_primitive *p, const char *name,
 			 const char *value, struct options *options)
 {
@@ -303,7 +303,7 @@ void check_options(const struct check *c, const struct cib_primitive *p, struct 
 		    check_option(c, p, option_table[i].name, v.text, options))
 			options->text[i] = v.text;
 	}
-	/* What a group or a clone hands on may be meant for others */
+	/* Parameters inherited from a group or clone may be meant for other resources */
 	for (size_t i = 0; i < p->n_own_params; i++) {
 		size_t k = 0;
 

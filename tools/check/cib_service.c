@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_service.c: the rules about what stands around the daemon: the cluster filesystem, where
- * its recovery lock is, comes before it, smbd after it, and addresses are where smbd is. Whether that
- * is so is for cib_graph.h to tell: it may be said by constraints, resource sets, groups or tags.
+ * cib_service.c: the rules about the resources around the daemon. The filesystem with the recovery lock starts before
+ * it, smbd starts after it, and addresses run where smbd does. cib_graph.h derives these relations from constraints,
+ * resource sets, groups or tags.
  *
- * A filesystem that is mounted outside of Pacemaker is none of its resources, and nothing is missed.
+ * A filesystem that is mounted outside of Pacemaker is not a resource, and is not reported as missing.
  * Addresses may serve something else, so one that is bound to nothing is only mentioned, unless none
  * is where smbd is.
  */
@@ -31,7 +31,7 @@ enum role {
 
 struct service {
 	const struct check *c;
-	size_t n; /* primitives */
+	size_t n; /* number of primitives */
 	enum role *role;
 	bool *from, *reached[3], *bound; /* reached: by enum cib_relation */
 	struct cib_graph *graph[3];
@@ -49,7 +49,7 @@ static bool is_fencing(const struct cib_primitive *p)
 	return p->cls != NULL && strcmp(p->cls, "stonith") == 0;
 }
 
-/* Whether the recovery lock is in the DLM that this resource runs, or below the folder that it mounts */
+/* Whether the recovery lock is in the DLM that this resource runs, or below the directory that it mounts */
 static bool has_lock(const struct cib_primitive *p, const char *lock)
 {
 	const char *directory = cib_param(p, "directory").text;
@@ -83,13 +83,13 @@ static enum role role_of(const struct cib_primitive *p, const char *lock)
 	return has_lock(p, lock) ? ROLE_LOCK : ROLE_OTHER;
 }
 
-/* What constraints are about: the whole that a primitive is in */
+/* The outermost resource around a primitive, which is the one that constraints name */
 static const char *outermost_id(const struct cib_primitive *p)
 {
 	return p->clone_id != NULL ? p->clone_id : p->group_id != NULL ? p->group_id : p->id;
 }
 
-/* Finds out what stands in a relation to those for which from[] is true; whether there was memory */
+/* Finds the primitives that have the relation to those for which from[] is true. False: out of memory. */
 static bool relation_find(struct service *s, enum cib_relation relation)
 {
 	if (cib_graph_reach(s->graph[relation], s->from, s->reached[relation]) == 0)
@@ -98,7 +98,7 @@ static bool relation_find(struct service *s, enum cib_relation relation)
 	return false;
 }
 
-/* The same for all relations and the resources of that role; whether there are any */
+/* Finds all relations to the resources of that role. Returns whether there are such resources. */
 static bool role_relations_find(struct service *s, enum role role)
 {
 	bool has_any = false;
@@ -136,7 +136,7 @@ static void colocation_report(const struct service *s, const struct cib_primitiv
 	fix_add_colocation(s->c->f, outermost_id(p), outermost_id(where));
 }
 
-/* Both in one group, in the wrong order */
+/* Reports two members of one group that are in the wrong order */
 static void group_order_report(const struct service *s, const struct cib_primitive *p,
 			       const struct cib_primitive *first)
 {
@@ -150,7 +150,7 @@ static void group_order_report(const struct service *s, const struct cib_primiti
 			  cib_word(first->id).text, cib_word(p->id).text);
 }
 
-/* All of one role need one of another */
+/* Checks that each resource of one role depends on a resource of the other */
 static void check_pair(struct service *s, enum role first, enum role then)
 {
 	const struct cib_primitive *needed = first_of(s, first);
@@ -180,7 +180,7 @@ static bool is_same_clone(const struct cib_primitive *a, const struct cib_primit
 	return a->clone_id != NULL && b->clone_id != NULL && strcmp(a->clone_id, b->clone_id) == 0;
 }
 
-/* Whether the clone of the primitive i has something of Samba or its databases in it, or they need it */
+/* Whether the clone of primitive i contains a part of Samba or its databases, or is needed by them */
 static bool is_for_service(struct service *s, size_t i)
 {
 	const struct cib_primitive *all = s->c->cib->primitives;
@@ -196,8 +196,8 @@ static bool is_for_service(struct service *s, size_t i)
 	return is_needed;
 }
 
-/* Of two clones in order the second one's interleave counts, for starting and for stopping. Without it each of its
- * instances needs all of the first one's, also the one that starts on a node that has come back. */
+/* If two clones are ordered, the second one's interleave counts, for both start and stop. Without it, each of its
+ * instances needs all instances of the first clone, even one that is starting on a node that has come back. */
 static void check_clones(struct service *s)
 {
 	const struct cib_primitive *all = s->c->cib->primitives;
@@ -278,7 +278,7 @@ static void check_addresses(struct service *s)
 	check_stickiness(s, is_movable);
 }
 
-/* It stops before an address only if it starts after it */
+/* The witness resource stops before an address only if it starts after it */
 static void check_witness(struct service *s)
 {
 	const struct cib_primitive *all = s->c->cib->primitives, *p = first_of(s, ROLE_WITNESS);
@@ -323,7 +323,8 @@ void check_service(const struct check *c)
 			s.role[i] = role_of(&c->cib->primitives[i], lock);
 		check_pair(&s, ROLE_LOCK, ROLE_COTDB);
 		check_pair(&s, ROLE_COTDB, ROLE_SMBD);
-		/* With clustering they, too, end when the daemon does (cluster_fatal() of Samba's ctdbd_conn.c) */
+		/* With clustering Samba's other daemons also exit when the daemon does (cluster_fatal() of Samba's
+		 * ctdbd_conn.c) */
 		check_pair(&s, ROLE_COTDB, ROLE_BESIDE_SMBD);
 		check_addresses(&s);
 		check_witness(&s);

@@ -23,7 +23,7 @@
 
 #define MAX_LINKS 8U
 
-/* The families that corosync takes an address of, the one that it prefers first */
+/* The address families that corosync accepts, in its order of preference */
 struct families {
 	int first, second;
 };

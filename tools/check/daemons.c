@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* daemons.c: what the daemons that run have to say: what they could not set, their options, and what their smbds have
- * attached (check.h) */
+/* daemons.c: findings from the running daemons: the settings that they could not make, their options, and the databases
+ * that their smbds have attached (check.h) */
 #include "config.h"
 #include "check.h"
 
@@ -27,7 +27,7 @@ static void secondaries_check(struct json_object *status, struct cib_findings *f
 	}
 }
 
-/* Adds the status of this node, and behind it that of each other one that answers */
+/* Adds this node's status, followed by that of each other node that answers */
 static void statuses_ask(struct cotdb *h, struct json_object *statuses)
 {
 	struct json_object *own, *other;

@@ -18,7 +18,7 @@
 
 /* A younger smbd may not have attached everything yet */
 #define STARTED_MS 5000U
-/* Nor may one on a node where a request has waited for so long */
+/* Nor may an smbd on a node where a request has waited this long */
 #define HELD_UP_MS 1000U
 
 static const struct database {

@@ -58,7 +58,7 @@ static bool obstacles_narrow(struct simulation *s, const struct loss *l, const s
 }
 
 /*
- * Leaves the cause lifted, and returns its classes; 0: none was found. What nobody wanted is suspected first, and
+ * Leaves the cause lifted, and returns its classes; 0: none was found. Unintended obstacles are suspected first, and
  * the admin's own constraints last. Those are never lifted together with attributes: a rule may need one to be set.
  */
 static unsigned int cause_find(struct simulation *s, const struct loss *l)
@@ -182,7 +182,7 @@ void addresses_drop(struct simulation *s, const struct loss *l)
 		s->is_wanted[i] = s->is_wanted[i] && !l->is_down[i];
 }
 
-/* Adds to the *n losses; whether the scheduler has answered */
+/* Tries the loss of each node, and adds to the *n losses. Returns whether the scheduler has answered. */
 static bool nodes_try(struct simulation *s, struct loss *losses, size_t *n, struct cib_findings *f)
 {
 	FOR_EACH_CHILD (state, child_of(xmlDocGetRootElement(s->model), "status"), "node_state") {
@@ -203,7 +203,8 @@ static bool nodes_try(struct simulation *s, struct loss *losses, size_t *n, stru
 	return true;
 }
 
-/* losses[0] is that of no node. All nodes are tried before any cause is looked for, since time may run out. */
+/* losses[0] is the case in which no node is lost. All nodes are tried before any cause is looked for, since time may
+ * run out. */
 static bool losses_try(struct simulation *s, struct loss *losses, bool may_fail_over,
 		       struct cib_findings *f)
 {
@@ -248,7 +249,7 @@ static void simulate(struct simulation *s, bool may_fail_over, struct cib_findin
 
 /* ---- what is asked, and whether it was asked before ---- */
 
-/* A node that cotdb is kept off for good only votes. One that it is banned from for now is still a server. */
+/* A node from which cotdb is permanently excluded only votes. A node with a temporary ban is still a server. */
 static size_t servers_find(struct simulation *s)
 {
 	xmlDoc *copy = xmlCopyDoc(s->model, 1);

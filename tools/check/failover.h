@@ -34,7 +34,8 @@ struct failover_effects {
 	char error[CIB_TEXT_SIZE];
 };
 
-/* Of such a CIB. False: e->error says why they are not known. Either way the caller frees *e. */
+/* Finds the effects of an uncommitted CIB. False: e->error says why they are not known. Either way the caller frees
+ * *e. */
 bool failover_effects_find(const struct cib *planned, unsigned int timeout_ms,
 			   struct failover_effects *e);
 void failover_effects_free(struct failover_effects *e);

@@ -9,7 +9,7 @@
 #include "lib/monotonic.h"
 #include "tools/common/text_list.h"
 
-/* NULL: it goes on as it is */
+/* Returns NULL if the resource is not affected */
 static const char *verb_of(const struct transition *t, const char *id, const char *node)
 {
 	if (!transition_has(t, "stop", id, node))

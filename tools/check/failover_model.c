@@ -16,7 +16,7 @@
 #include "daemon/cib/cib_operation.h"
 #include "daemon/common/link_attribute.h"
 
-/* For a file that does not say; Pacemaker knows it from 2.0 on */
+/* The version for a file that states none. Pacemaker knows it from 2.0 on. */
 #define SCHEMA "pacemaker-3.0"
 
 static void attr_unset(xmlNode *n, const char *name)
@@ -44,7 +44,7 @@ bool model_is_up(const xmlNode *state)
 	       has_prefix(attr_of(state, "expected"), "member");
 }
 
-/* Those that the scheduler reads by itself ("Special Node Attributes" in Pacemaker Explained) */
+/* The node attributes that the scheduler reads by itself ("Special Node Attributes" in Pacemaker Explained) */
 static bool is_pacemakers(const char *attribute)
 {
 	static const char *const prefixes[] = {
@@ -202,7 +202,7 @@ static void obstacles_lift(const struct simulation *s, xmlNode *root)
 	}
 }
 
-/* As after a power loss: it is gone, but expected to be there, so the scheduler has it fenced first */
+/* Marks the node as after a power loss: gone, but expected to be up, so that the scheduler fences it first */
 static void node_lose(xmlNode *root, const struct cib_node *node)
 {
 	FOR_EACH_CHILD (state, child_of(root, "status"), "node_state") {
@@ -235,7 +235,7 @@ static void remotes_exclude(xmlNode *root, const struct cib_primitive *cotdb)
 	attr_set(n, "value", "cluster");
 }
 
-/* k: a node of now, which has the nodes and primitives of s->cib in the same order */
+/* k is the index of a node in `now`, which has the nodes and primitives of s->cib in the same order */
 static bool will_run(const struct transition *t, const struct cib *now, const struct loss *l,
 		     size_t i, size_t k)
 {
@@ -248,7 +248,7 @@ static bool will_run(const struct transition *t, const struct cib *now, const st
 	       (!transition_has(t, "stop", p->id, n->name) && cib_history(n, p).is_started);
 }
 
-/* Returns whether all that are wanted are served */
+/* Returns whether all wanted addresses are served */
 static bool served_find(struct simulation *s, const struct cib *now, const struct transition *t,
 			const struct loss *l)
 {
@@ -333,8 +333,8 @@ static bool is_for_spreading(const struct cib *cib, const xmlNode *colocation)
 		is_lone_address(cib, attr_of(colocation, "with-rsc")));
 }
 
-/* These take most of the scheduler's time with many addresses, and stop none: Pacemaker ignores a finite colocation
- * that would leave no node (pcmk__apply_coloc_to_weights()) */
+/* Colocations that spread addresses take most of the scheduler's time with many addresses, and stop none: Pacemaker
+ * ignores a finite colocation that would leave no node (pcmk__apply_coloc_to_weights()) */
 static void spreading_remove(const struct cib *cib, xmlNode *root)
 {
 	xmlNode *constraints = child_of(child_of(root, "configuration"), "constraints");

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * failover_obstacles.c: all that might keep an address from a node, and how an admin removes each. Whether one does is
- * not judged here: failover.c asks the scheduler. A cause that is missing here costs the hint, not the finding.
+ * failover_obstacles.c: the obstacles that might keep an address from a node, and how an admin removes each. Whether
+ * one does is not judged here: failover.c asks the scheduler. A cause that is missing here costs the hint, not the
+ * finding.
  */
 #include "config.h"
 #include "failover_private.h"
@@ -13,7 +14,7 @@
 #include "tools/common/text_list.h"
 
 #define FAIL_COUNT "fail-count-"
-/* Outweighs any finite stickiness, yet a mount stays when cotdb is stopped on all nodes */
+/* This score outweighs any finite stickiness, yet a mount stays when cotdb is stopped on all nodes */
 #define PREFERENCE "500000"
 
 static void mark(xmlNode *n, size_t index)
@@ -72,7 +73,7 @@ static bool is_on(const xmlNode *pair, const char *name)
 
 /* ---- nodes ---- */
 
-/* Standby or maintenance; pcs changes only the permanent attribute */
+/* Notes a node's standby or maintenance mode. pcs changes only the permanent attribute. */
 static void mode_scan(struct simulation *s, xmlNode *pair, const char *node, bool is_transient)
 {
 	bool is_standby = is_on(pair, "standby");
@@ -240,7 +241,7 @@ static void constraint_scan(struct simulation *s, xmlNode *constraint)
 	obstacle_add(s, constraint, o);
 }
 
-/* With these, Pacemaker does not move anything away from a resource that cannot start */
+/* Finds the settings with which Pacemaker moves nothing away from a resource that cannot start */
 static void settings_find(struct simulation *s, const xmlNode *configuration)
 {
 	FOR_EACH_BELOW (pair, configuration) {
@@ -318,7 +319,7 @@ static void colocation_add(struct simulation *s, const struct cib_primitive *p,
 	free(name);
 }
 
-/* Of two that help, the later one is found */
+/* If either of two colocations would help, the search finds the one that was added later */
 void obstacle_add_colocation(struct simulation *s, const struct cib_primitive *p,
 			     const struct cib_primitive *with)
 {
@@ -338,7 +339,7 @@ void obstacles_find(struct simulation *s)
 	nodes_scan(s, child_of(configuration, "nodes"), child_of(root, "status"));
 }
 
-/* ---- the cure ---- */
+/* ---- the fix ---- */
 
 static void text_append(char text[CIB_TEXT_SIZE], const char *separator, const char *more)
 {
@@ -354,7 +355,7 @@ static size_t length_of(const char *text)
 	return text != NULL ? strlen(text) + strlen(" && ") : 0;
 }
 
-/* No command is cut. What has no room is left for the next check, which finds it again. */
+/* No command is truncated. An obstacle whose command does not fit is left for the next check, which finds it again. */
 void obstacles_name_fix(const struct simulation *s, struct cib_findings *f)
 {
 	char advice[CIB_TEXT_SIZE] = "", crm[CIB_TEXT_SIZE] = "", pcs[CIB_TEXT_SIZE] = "";

@@ -27,7 +27,7 @@ enum obstacle_class {
 struct obstacle {
 	enum obstacle_class class;
 	char *what;
-	char *advice;	  /* what to do that is no command; NULL: nothing */
+	char *advice;	  /* a fix that is not a command; may be NULL */
 	char *crm, *pcs;  /* the commands that remove it; NULL: there are none */
 	bool is_lifted;	  /* the next trial is without it */
 	xmlNode *missing; /* the constraint that lifts an OBSTACLE_MISSING */
@@ -41,7 +41,7 @@ struct loss {
 	bool *is_failed; /* by primitive */
 	bool *is_gone;	 /* by primitive: it has failed, or runs only where such a one does */
 	bool *is_down;	 /* by primitive */
-	bool *is_served; /* room for a trial's result */
+	bool *is_served; /* buffer for a trial's result */
 };
 
 /* The scheduler's answer */
@@ -50,7 +50,8 @@ struct transition {
 	xmlHashTable *actions; /* by operation, primitive and node */
 };
 
-/* Transitions that are followed. A real cluster needs several when stickiness or a node attribute changes on the way. */
+/* Maximum number of transitions to follow. A real cluster needs several when stickiness or a node attribute changes on
+ * the way. */
 #define TRANSITIONS_MAX 4
 
 struct simulation {
@@ -65,7 +66,7 @@ struct simulation {
 	size_t n_obstacles;
 	uint64_t deadline_ms;
 	int64_t end_s;			  /* since 1970; time alone may change the answer then */
-	bool has_smbd;			  /* somewhere, in the last trial */
+	bool has_smbd;			  /* smbd ran on some node in the last trial */
 	char error[SCHEDULER_ERROR_SIZE]; /* of the last trial, if it failed */
 };
 
@@ -149,11 +150,11 @@ void transition_end(struct transition *t);
 /* A NULL node stands for any */
 bool transition_has(const struct transition *t, const char *operation, const char *id,
 		    const char *node);
-/* Whether it starts, stops, promotes or demotes anything, other than by a restart in place */
+/* Whether the transition starts, stops, promotes or demotes anything, other than by a restart in place */
 bool transition_moves(const struct transition *t);
-/* Records that all its actions have succeeded */
+/* Records that all actions of the transition have succeeded */
 void transition_apply(const struct transition *t, xmlNode *root);
-/* Removes the node attribute that says that it runs there */
+/* Removes the node attribute which says that smbd runs there */
 void status_lose_smbd(xmlNode *root, const struct cib_primitive *smbd, const struct cib_node *node);
 /* Records that p cannot start on that node; cib was read from root */
 void status_fail(const struct cib *cib, xmlNode *root, const struct cib_primitive *p,
@@ -172,7 +173,7 @@ struct action_id action_id(const xmlNode *op);
 
 /* ---- failover.c ---- */
 
-/* Fills l->is_down for the addresses that are wanted; whether the scheduler has answered */
+/* Fills l->is_down for the addresses that are wanted. Returns whether the scheduler has answered. */
 bool loss_try(struct simulation *s, struct loss *l, struct cib_findings *f);
 /* Looks for the cause, and adds a finding if any address is down */
 void loss_report(struct simulation *s, const struct loss *l, struct cib_findings *f);
@@ -181,7 +182,7 @@ void addresses_drop(struct simulation *s, const struct loss *l);
 
 /* ---- failover_resources.c ---- */
 
-/* Tries and reports the loss of each resource that is needed; whether the scheduler has answered */
+/* Tries and reports the loss of each resource that is needed. Returns whether the scheduler has answered. */
 bool resources_try(struct simulation *s, struct cib_findings *f);
 
 /* ---- failover_memory.c; fd may be -1 ---- */
@@ -197,16 +198,16 @@ void memory_keep(int fd, const char *digest, int64_t end_s, const struct cib_fin
 
 /* ---- failover_obstacles.c ---- */
 
-/* Lists them in s, and marks their elements in the model */
+/* Lists the obstacles in s, and marks their elements in the model */
 void obstacles_find(struct simulation *s);
 /* Adds that the outermost resource of p is not colocated with that of the other one */
 void obstacle_add_colocation(struct simulation *s, const struct cib_primitive *p,
 			     const struct cib_primitive *with);
-/* Frees those from the index first on */
+/* Frees the obstacles from index `first` on */
 void obstacles_free(struct simulation *s, size_t first);
 /* Whether it is a constraint that `crm resource ban` or `move` has made, or `ctdb ban` */
 bool obstacle_is_temporary(const xmlNode *constraint);
-/* Names the way to remove the lifted ones, for the finding that was added last */
+/* Sets the last finding's fix: how to remove the lifted obstacles */
 void obstacles_name_fix(const struct simulation *s, struct cib_findings *f);
 
 #endif

@@ -22,7 +22,7 @@ struct search {
 	struct cib_findings *f;
 	struct cib_graph *after, *with; /* CIB_NEEDS, CIB_ONLY_WITH */
 	bool *is_address, *is_needed;	/* by primitive */
-	bool *is_one, *is_reached;	/* room for a search in a graph */
+	bool *is_one, *is_reached;	/* buffers for a search in a graph */
 	size_t *nodes;			/* on which the failing resource runs */
 	struct loss loss;
 };

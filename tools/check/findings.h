@@ -5,7 +5,7 @@
 
 #include "daemon/cib/cib.h"
 
-/* The daemon's come first, so each has the number of its enum cib_refusal */
+/* The daemon's rules come first, so each has the number of its enum cib_refusal */
 enum cib_rule {
 #define CIB_RULE(id, name, severity, reason, sentence, affected, cure) CIB_RULE_##id,
 #include "daemon/cib/cib_rules.def"
@@ -22,9 +22,9 @@ const char *cib_severity_name(enum cib_severity severity);
 struct cib_finding {
 	enum cib_rule rule;
 	enum cib_severity severity; /* the rule's, or milder where allow_unfenced=true accepts it */
-	uint32_t nodeid;	    /* whom it is about, 0: the cluster */
+	uint32_t nodeid;	    /* the affected node; 0: the cluster */
 	char text[CIB_TEXT_SIZE];   /* sentence and particulars */
-	char cure[CIB_TEXT_SIZE];   /* what to type; "": the rule's says it */
+	char cure[CIB_TEXT_SIZE];   /* what to type; "": the rule's own fix */
 };
 
 struct cib_findings {
@@ -39,20 +39,20 @@ void cib_check(const struct cib *cib, const struct cib_corosync *corosync,
 	       const struct options *options, struct cib_findings *f);
 void cib_findings_add(struct cib_findings *f, enum cib_rule rule, uint32_t nodeid, const char *fmt,
 		      ...) __attribute__((format(printf, 4, 5)));
-/* Names what to do about the finding that was added last */
+/* Sets the fix of the finding that was added last */
 void cib_findings_cure(struct cib_findings *f, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 const char *cib_finding_cure(const struct cib_finding *finding);
 void cib_findings_free(struct cib_findings *f);
 
-/* A text out of the CIB as one word for a shell */
+/* A text from the CIB, quoted as one word for a shell */
 struct cib_word {
 	char text[96];
 };
 struct cib_word cib_word(const char *text);
 
-/* The shape of each cotdb primitive and clone against the RELAX NG schema in that file; adds
- * CIB_RULE_SCHEMA findings. 0 or -errno (the schema itself cannot be read). */
+/* Validates the shape of each cotdb primitive and clone against the RELAX NG schema in that file; adds
+ * CIB_RULE_SCHEMA findings. Returns 0 or -errno (the schema itself cannot be read). */
 int cib_schema_check(const struct cib *cib, const char *schema_path, struct cib_findings *f);
 
 /* Looks up the addresses of corosync's nodelist; may wait for the resolver */

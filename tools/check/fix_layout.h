@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * fix_layout.h: the cures that add a whole statement, which tools/layout writes. Each is for the finding that was
- * added last. If a name cannot stand in a command, that finding keeps its rule's cure.
+ * fix_layout.h: the fixes that add a whole statement, which tools/layout writes. Each is for the finding that was
+ * added last. If a name cannot stand in a command, that finding keeps its rule's fix.
  */
 #ifndef COTDB_CHECK_FIX_LAYOUT_H
 #define COTDB_CHECK_FIX_LAYOUT_H

@@ -19,7 +19,7 @@ struct share {
 	const struct smb_conf *conf;
 	size_t section;
 	uint32_t nodeid;
-	bool asks; /* else it only announces */
+	bool asks; /* false: it only announces continuous availability */
 	size_t n_causes;
 	struct cib_findings *findings;
 };
@@ -87,7 +87,7 @@ void handles_obstacles_find(const struct smb_conf *conf, size_t section, handles
 		found("gpfs:leases", "yes", "set 'gpfs:leases = no' in the share", arg);
 }
 
-/* A share that only announces is named once, without a cure of its own */
+/* A share that only announces is named once, without a fix of its own */
 static void cause_add(const char *name, const char *value, const char *fix, void *arg)
 {
 	struct share *s = arg;
@@ -113,8 +113,8 @@ void check_handles(const struct smb_conf *conf, size_t section, bool has_local_i
 
 	if (!s.asks && !smb_conf_bool(conf, section, ANNOUNCES, false))
 		return;
-	/* smbd grants them all the same. They never go stale (share_entry_stale_pid()), and only a node that has the
-	 * open can expire them (cleanup_ph()). */
+	/* smbd grants persistent handles even with local opens. They never go stale (share_entry_stale_pid()), and only
+	 * a node that has the open can expire them (cleanup_ph()). */
 	if (smb_conf_bool(conf, 0, "persistent handles", false) &&
 	    !smb_conf_bool(conf, 0, CLUSTERED_OPENS, true)) {
 		cib_findings_add(f, CIB_RULE_LOCAL_OPENS_PERSISTENT, nodeid, "[%.80s]",

@@ -187,7 +187,7 @@ static int share_judge(struct search *s, struct exposure *found)
 	return rc;
 }
 
-/* 0 or -errno */
+/* Returns 0 or -errno */
 static int shares_judge(struct search *s)
 {
 	struct exposure found;

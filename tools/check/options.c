@@ -14,7 +14,7 @@
 
 #define VALUE_SHOWN 72
 
-/* What a node runs with; NULL: its release does not report that */
+/* The value that a node runs with; NULL if its release does not report it */
 static const char *in_force(struct json_object *status, enum option_id id)
 {
 	if (field(status, "options") == NULL && id == OPTION_recovery_lock &&
@@ -23,7 +23,7 @@ static const char *in_force(struct json_object *status, enum option_id id)
 	return field_text(field(status, "options"), option_table[id].name, NULL);
 }
 
-/* False also for a text that is no value of that option */
+/* Also returns false if the text is not a valid value of that option */
 static bool number_of(enum option_id id, const char *text, uint64_t *number)
 {
 	char arg[128], error[CIB_TEXT_SIZE];
@@ -51,7 +51,7 @@ static bool is_same(enum option_id id, const char *a, const char *b)
 	       number_of(id, a, &x) && number_of(id, b, &y) && x == y;
 }
 
-/* The nodes from the first on that have its value; false: an earlier one has it, too */
+/* Lists the nodes, from `first` on, that have the same value as that node. False: an earlier node has it too. */
 static bool nodes_with(struct json_object *statuses, size_t first, enum option_id id, char *names,
 		       size_t size)
 {

@@ -20,14 +20,14 @@
 #define FINDINGS_MAX	  100
 #define SIMULATION_MS	  30000U
 
-/* An empty one if the input ends early */
+/* Returns an empty text if the input ends early */
 static const char *text_after(const char *text, const char *end)
 {
 	text += strlen(text);
 	return text < end ? text + 1 : end;
 }
 
-/* The caller's to free, with the texts of *run, as is *build; NULL if it cannot be read */
+/* Returns NULL if the input cannot be read. The caller frees *build and the result, which holds the texts of *run. */
 static char *input_read(struct testparm_run *run, json **build)
 {
 	size_t len;
@@ -46,7 +46,7 @@ static char *input_read(struct testparm_run *run, json **build)
 	return text;
 }
 
-/* Returns how many are dropped. The first one of each rule always stays. */
+/* Returns how many findings are dropped. The first one of each rule always stays. */
 static size_t findings_thin(struct cib_findings *f)
 {
 	size_t of_rule[CIB_RULE_COUNT] = { 0 }, all = f->n;

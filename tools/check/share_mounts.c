@@ -18,7 +18,7 @@
 struct managed {
 	size_t primitive;
 	char mount_point[PATH_MAX];
-	const char *share; /* the first one on it */
+	const char *share; /* the first share on this mount */
 };
 
 static bool is_filesystem(const struct cib_primitive *p)
@@ -43,7 +43,7 @@ static bool has_lock(const struct cib *cib, const struct mounts *mounts, const c
 	return path_is_below(path, mount_point);
 }
 
-/* Whether smbd has that relation to the primitive; also if that cannot be told */
+/* Whether smbd has that relation to the primitive; also true if that is unknown */
 static bool is_tied(const struct cib *cib, enum cib_relation relation, size_t smbd, size_t to,
 		    struct cib_findings *f)
 {

@@ -67,7 +67,7 @@ static bool has_own_numbers(const struct mount *m)
 
 static const char *device_number_counts(const struct share *s)
 {
-	/* These do not use a mount's number */
+	/* These modules do not use a mount's device number */
 	static const char *const modules[] = { "ceph", "ceph_new", "glusterfs", "glusterfs_fuse" };
 	bool is_wanted = smb_list_has(smb_conf_text(s->conf, 0, "vfs objects", ""), FILEID);
 
@@ -90,7 +90,7 @@ static const char *device_number_counts(const struct share *s)
 
 static const char *source_counts(const struct share *s)
 {
-	/* Given in the order in which a node finds its disks */
+	/* These names depend on the order in which a node finds its disks */
 	static const char *const names[] = { "/dev/sd*",  "/dev/vd*",  "/dev/xvd*", "/dev/nvme*",
 					     "/dev/dm-*", "/dev/rbd*", "/dev/nbd*", NULL };
 
@@ -132,7 +132,7 @@ static const char *some_are_local(const struct share *s)
 	return NULL;
 }
 
-/* It is usual, and harmless, where nobody writes */
+/* Turning locking off is common, and harmless, on a share to which nobody writes */
 static const char *locking_is_off(const struct share *s)
 {
 	return share_is_writable(s->conf, s->section) && !is_set(s, "locking", true)

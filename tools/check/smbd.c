@@ -24,7 +24,8 @@
 #define PROGRAM_MS 10000 /* testparm waits for the daemon if it reads the registry */
 #define STATUS_MS  1000
 
-/* What a program prints, the caller's to free; NULL where it fails. errors: gets a copy of these, unless it is NULL. */
+/* Returns a program's output, which the caller frees, or NULL if it fails. errors, unless NULL, gets a copy of its
+ * standard error. */
 static char *output_of(const char *const *argv, char **errors)
 {
 	struct run r = run_function(run_exec, argv, PROGRAM_MS);
@@ -103,7 +104,7 @@ static void build_renew(const struct cib_primitive *smbd, json *build)
 							     : NULL);
 }
 
-/* Where smbd looks for the daemon: smb.conf says so, or what it was built with */
+/* Checks the socket at which smbd expects the daemon: the one in smb.conf, or else the built-in default */
 static void check_socket(const char *wanted, json *build, const struct smb_conf *conf,
 			 uint32_t nodeid, struct cib_findings *f)
 {
@@ -112,14 +113,14 @@ static void check_socket(const char *wanted, json *build, const struct smb_conf 
 	(void)snprintf(path, sizeof(path), "%s", smb_conf_text(conf, 0, "ctdbd socket", ""));
 	if (path[0] != '/') {
 		(void)snprintf(path, sizeof(path), "%s", field_text(build, "socket", ""));
-		/* The agents make it a link (act_link() of supervisor_act.c) */
+		/* The agents make that path a link (act_link() of supervisor_act.c) */
 		if (strcmp(wanted, option_table[OPTION_socket].dflt) == 0 &&
 		    !socket_path_is_busy(path))
 			return;
 	}
 	if (path[0] != '/' || strcmp(path, wanted) == 0)
 		return;
-	/* /var/run and /run are one folder */
+	/* /var/run and /run are one directory */
 	if (realpath(path, is) != NULL && realpath(wanted, should) != NULL &&
 	    strcmp(is, should) == 0)
 		return;
@@ -135,7 +136,7 @@ static void check_version(const char *socket, const char *own, uint32_t nodeid,
 		cib_findings_add(f, CIB_RULE_SMBD_VERSION, nodeid, "%s", text);
 }
 
-/* Whether that node runs another one, which is then a finding */
+/* Returns whether that node runs another version, and adds a finding if so */
 static bool version_compare(struct cotdb *h, json *node, const char *own, uint32_t nodeid,
 			    struct cib_findings *f)
 {
@@ -157,7 +158,7 @@ static bool version_compare(struct cotdb *h, json *node, const char *own, uint32
 	return differs;
 }
 
-/* The same by the versions that the agents have noted, because a look at Samba's record would move it. If this node
+/* Compares the versions that the agents have noted, because reading Samba's record would move it. If this node
  * runs its own version, so do all. */
 static void check_version_noted(const char *socket, const char *own, uint32_t nodeid,
 				struct cib_findings *f)
@@ -190,7 +191,7 @@ static void check_restarted(const char *socket, const struct smb_conf *conf, uin
 	cotdb_close(h);
 }
 
-/* Whether that has worked; *log is the caller's to free in any case */
+/* Returns whether the configuration was read. The caller frees *log in any case. */
 static bool conf_read(const char *path, struct smb_conf *conf, char **log)
 {
 	const char *const argv[] = SMB_TESTPARM(path);
@@ -207,7 +208,7 @@ static bool conf_copy(const struct testparm_run *run, struct smb_conf *conf, cha
 	return text != NULL && smb_conf_parse(text, conf) == 0 && *log != NULL;
 }
 
-/* run: NULL unless this is the background */
+/* run is NULL except in the background check */
 static void check_one(const struct cib *cib, const struct cib_primitive *smbd,
 		      const struct testparm_run *run, json *build, bool reads_storage,
 		      uint32_t nodeid, struct cib_findings *f)

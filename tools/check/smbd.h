@@ -13,7 +13,7 @@ struct json_object;
 #define CLUSTERED_OPENS "ctdb:smbXsrv_open_global.tdb"
 #define MULTICHANNEL	"server multi channel support"
 
-/* Findings about each resource of smbd, as it runs and is configured on this node. reads_storage: also those for
+/* Adds findings about each resource of smbd, as it runs and is configured on this node. reads_storage: also those for
  * which the cluster filesystem has to answer. */
 void check_smbd(const struct cib *cib, bool reads_storage, uint32_t nodeid, struct cib_findings *f);
 /* What testparm has printed for the file at `path`, and its log; dump is "" if it has failed, path if it has not
@@ -21,13 +21,14 @@ void check_smbd(const struct cib *cib, bool reads_storage, uint32_t nodeid, stru
 struct testparm_run {
 	const char *path, *dump, *log;
 };
-/* The same for the background, which uses no database and runs no testparm for it: only that file counts. smbd is asked how
- * it was built only if it is another program than at the last call; the JSON object `build` keeps the answers. */
+/* Like check_smbd(), for the background check, which uses no database and runs no testparm for it: only that file
+ * counts. smbd is asked how it was built only if it is another program than at the last call; the JSON object `build`
+ * keeps the answers. */
 void check_smbd_after(const struct cib *cib, const struct testparm_run *run,
 		      struct json_object *build, uint32_t nodeid, struct cib_findings *f);
 
-/* The addresses alone, of one such resource. Its smbd listens at addresses that were there at its
- * start ("bind interfaces only = yes"), and Pacemaker keeps others where it runs */
+/* Checks only the addresses of one such resource. With "bind interfaces only = yes", smbd listens at the addresses that
+ * existed at its start, but Pacemaker may place others on its node. */
 void check_smbd_addresses(const struct cib *cib, const struct cib_primitive *smbd, uint32_t nodeid,
 			  struct cib_findings *f);
 
@@ -36,7 +37,7 @@ bool multichannel_is_chosen(const char *log);
 void check_multichannel(const struct cib *cib, const struct smb_conf *conf, const char *log,
 			uint32_t nodeid, struct cib_findings *f);
 
-/* Its locks and handles alone; mounts_path: the table of this node's mounts, as /proc/self/mounts */
+/* Checks only the shares' locks and handles. mounts_path: the table of this node's mounts, such as /proc/self/mounts */
 void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t nodeid,
 		  struct cib_findings *f);
 
@@ -56,10 +57,10 @@ void check_takeover(const struct smb_conf *conf, const char *log, bool is_backgr
 
 /* databases.c: the databases that smb.conf keeps out of the cluster */
 void check_databases(const struct smb_conf *conf, uint32_t nodeid, struct cib_findings *f);
-/* Whether the running smbd keeps the same ones out; status: of this node's daemon, or NULL */
+/* Checks that the running smbd keeps the same databases out; status: of this node's daemon, or NULL */
 void check_databases_in_force(const struct smb_conf *conf, struct json_object *status,
 			      uint32_t nodeid, struct cib_findings *f);
-/* Whether all running smbds keep the same ones out; statuses: a list, one for each node */
+/* Checks that all running smbds keep the same databases out; statuses: a list, one for each node */
 void check_databases_agree(struct json_object *statuses, struct cib_findings *f);
 
 /* handles.c: whether that share has the continuous availability that it asks for. has_local_ids: nodes may
@@ -70,7 +71,8 @@ void check_handles(const struct smb_conf *conf, size_t section, bool has_local_i
 typedef void handles_obstacle(const char *name, const char *value, const char *fix, void *arg);
 void handles_obstacles_find(const struct smb_conf *conf, size_t section, handles_obstacle *found,
 			    void *arg);
-/* The shares that ask a Samba for it which is too old to know the setting; log: as for struct smb_log_reader */
+/* Reports the shares that ask for continuous availability if Samba is too old to know the setting; log: as for struct
+ * smb_log_reader */
 void check_handles_ignored(const char *log, uint32_t nodeid, struct cib_findings *f);
 
 #endif

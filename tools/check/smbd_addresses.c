@@ -2,9 +2,9 @@
 /*
  * smbd_addresses.c: addresses that smbd does not serve (smbd.h).
  *
- * Which addresses are meant for it: those of resources that are placed where it runs, for others may
- * be for another service. Where it listens: what the kernel says, so that an address that smbd took
- * before it was there (net.ipv4.ip_nonlocal_bind) is served.
+ * Only addresses that are placed where smbd runs count, because others may belong to another service. The kernel is
+ * asked where smbd listens, so an address that smbd has bound before it existed (net.ipv4.ip_nonlocal_bind) counts as
+ * served.
  */
 #include "config.h"
 #include "smbd.h"
@@ -38,7 +38,7 @@ static bool *placed_with(const struct cib *cib, const struct cib_primitive *smbd
 	return NULL;
 }
 
-/* The address that a resource stands for, without its mask; whether it is one */
+/* Reads a resource's address, without its mask. Returns whether it is a valid address. */
 static bool address_of(const struct cib_primitive *p, char *text, size_t size,
 		       union listen_address *address)
 {

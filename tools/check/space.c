@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* space.c: the room in this node's folders, where the CIB has the daemon put its files */
+/* space.c: the free space in the directories that the CIB configures for this node's daemon */
 #include "config.h"
 #include "check.h"
 

@@ -49,7 +49,7 @@ static json *corosync_json(const struct cib_corosync *c)
 	return to;
 }
 
-/* What cotdb-watch and the engine would publish. The step that may wait for Samba comes last. */
+/* Prints the findings that cotdb-watch and the engine would publish. The step that may wait for Samba comes last. */
 static void own_findings_print(const struct cib *cib, struct cib_corosync *corosync, bool is_live,
 			       struct cib_findings *f)
 {
@@ -66,7 +66,7 @@ static void own_findings_print(const struct cib *cib, struct cib_corosync *coros
 	}
 }
 
-/* Nobody publishes those that compare the daemons with each other and with the CIB */
+/* Nobody publishes the findings that compare the daemons with each other and with the CIB */
 static void findings_print(const struct cib *cib, struct cib_corosync *corosync, bool is_live,
 			   bool with_own)
 {

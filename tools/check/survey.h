@@ -8,7 +8,7 @@
 
 /* The fact "pacemaker"; the caller's to put */
 json *survey_pacemaker(const struct cib *cib);
-/* Whether it is cotdb, or one of Samba's daemons */
+/* Whether the resource is cotdb, or one of Samba's daemons */
 bool is_service(const struct cib_primitive *p);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * systemd.c: does systemd start, too, what Pacemaker starts? "systemctl enable" makes a link to
- * the service in the folder of whatever wants it, and a masked one is a link to /dev/null.
+ * systemd.c: finds services that both systemd and Pacemaker start. "systemctl enable" links a service into the
+ * directory of the unit that wants it. A masked service is a link to /dev/null.
  */
 #include "config.h"
 #include "check.h"
@@ -15,7 +15,8 @@
 
 static const struct {
 	const char *name;
-	/* What it is in the way of, and as what Pacemaker itself may have systemd run it */
+	/* The resources that the service conflicts with, and those by which Pacemaker itself may run it through
+	 * systemd */
 	bool (*is_against)(const struct cib_primitive *p), (*is_own)(const struct cib_primitive *p);
 } services[] = {
 	{ "smbd", cib_is_smbd, cib_is_smbd }, /* Debian */
@@ -24,7 +25,7 @@ static const struct {
 	{ "nmb", cib_is_smbd, cib_is_nmbd },
 	{ "winbind", cib_is_smbd, cib_is_winbindd },
 	{ "ctdb", cib_is_cotdb, cib_is_cotdb },
-	/* Not that of a domain controller: with a cluster's smb.conf it starts nothing */
+	/* A domain controller's service is not listed: with a cluster's smb.conf it starts nothing */
 };
 
 static bool is_masked(const char *directory, const char *name)
@@ -71,7 +72,7 @@ static void name_add(char *names, size_t size, const char *name)
 	(void)snprintf(names + len, size - len, " %s", name);
 }
 
-/* The resource of smbd that could start winbindd, which a member of a domain needs, and does not; or NULL */
+/* The resource of smbd that could start winbindd but does not, or NULL. A domain member needs winbindd. */
 static const struct cib_primitive *without_winbindd(const struct cib *cib)
 {
 	const struct cib_primitive *found = NULL;
@@ -91,7 +92,7 @@ static const struct cib_primitive *without_winbindd(const struct cib *cib)
 void check_systemd(const struct cib *cib, const char *directory, uint32_t nodeid,
 		   struct cib_findings *f)
 {
-	/* What Pacemaker has systemd run is only disabled, and runs on */
+	/* A service that Pacemaker runs through systemd is only disabled, and keeps running */
 	char all[64] = "", end[64] = "", leave[64] = "", instead[400] = "";
 	const struct cib_primitive *smbd = without_winbindd(cib);
 

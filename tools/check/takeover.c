@@ -125,7 +125,7 @@ static void unprinted_add(const struct review *r, const struct smb_setting *s)
 	free(fix);
 }
 
-/* Such as "smb encrypt"; see SAMBA_PRINTED */
+/* Checks the settings that testparm omits, such as "smb encrypt"; see SAMBA_PRINTED */
 static void unprinted_check(const struct review *r)
 {
 	struct samba_config changed = { .log = NULL }, printed;

@@ -74,7 +74,7 @@ static bool votes_read(struct votes *v)
 	for (size_t i = 0; i < c->n_members && is_read; i++) {
 		struct votequorum_info info;
 
-		/* It fails for a node that was never seen, and still copies the reply */
+		/* This call fails for a node that was never seen, and still copies the reply */
 		if (votequorum_getinfo(handle, c->members[i].nodeid, &info) != CS_OK) {
 			is_read = c->members[i].is_missing;
 			info.node_votes = 1;
@@ -89,7 +89,7 @@ static bool votes_read(struct votes *v)
 	return is_read;
 }
 
-/* more: votes that would be there besides */
+/* more: additional votes to assume */
 static bool can_spare(const struct votes *v, size_t member, unsigned int more)
 {
 	uint64_t all = (uint64_t)v->own.total_votes + more;

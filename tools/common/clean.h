@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* clean.h: text from elsewhere (files, names, other nodes) for a terminal, which would take control characters in it
- * for its own */
+/* clean.h: makes outside text (files, names, other nodes) safe for a terminal, which obeys control characters */
 #ifndef COTDB_CLEAN_H
 #define COTDB_CLEAN_H
 
@@ -8,15 +7,15 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* Bytes of the UTF-8 character at p that a terminal may be given; 0: none */
+/* Length in bytes of the UTF-8 character at p; 0 if it is not safe for a terminal */
 size_t clean_character(const uint8_t *p, size_t left);
-/* Puts '?' in place of all others */
+/* Replaces each unsafe character with '?' */
 void clean(char *text);
 void print_clean(FILE *out, const char *text);
-/* One line, with its end */
+/* Prints one line and a newline */
 void print_line(FILE *out, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* The text, broken at newlines and at blanks into pieces of that width. The first follows lead, the others indent
- * blanks. Prints nothing for an empty text. */
+/* Prints the text, broken at newlines and at blanks into pieces of that width. The first follows lead, the others
+ * indent blanks. Prints nothing for an empty text. */
 void print_wrapped(FILE *out, const char *lead, int indent, size_t width, const char *text);
 
 #endif

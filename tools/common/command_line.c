@@ -45,8 +45,9 @@ static int letter_read(uint64_t set, int argc, char **argv, int *i, char **value
 	return NO_OPTION;
 }
 
-/* Which option of the set argv[*i] is. Then *i is its last word, and *value is NULL if it needs one and has none.
- * Abbreviations are refused: --output of one command would be taken for --output-as. argv[*i - 1] has to exist. */
+/* Identifies argv[*i] among the options of the set. Then *i is its last word, and *value is NULL if it needs one and
+ * has none. Abbreviations are refused: --output of one command would be taken for --output-as. argv[*i - 1] has to
+ * exist. */
 static int option_read(uint64_t set, int argc, char **argv, int *i, char **value)
 {
 	static char none[] = "";
@@ -87,7 +88,7 @@ static void word_add(struct tool_words *w, char *word)
 
 /* ---- the first pass ---- */
 
-/* NULL, or what is wrong with the value */
+/* Returns NULL, or what is wrong with the value */
 static const char *common_take(struct tool *t, int option, const char *value)
 {
 	t->option[option] = value;
@@ -117,7 +118,8 @@ static const char *common_take(struct tool *t, int option, const char *value)
 	}
 }
 
-/* All other words go to t->arguments. It reads on after an error, which --output-as may yet want as JSON. */
+/* Reads the common options. All other words go to t->arguments. It reads on after an error, which --output-as may yet
+ * want as JSON. */
 static const char *common_read(struct tool *t, int argc, char **argv)
 {
 	const char *error = NULL;
@@ -138,7 +140,7 @@ static const char *common_read(struct tool *t, int argc, char **argv)
 	return error;
 }
 
-/* Sets t->command, and takes its name off t->arguments; whether there is such a command */
+/* Sets t->command, and takes its name off t->arguments. Returns whether there is such a command. */
 static bool command_find(struct tool *t, const char *given)
 {
 	for (size_t i = 0; i < TOOL_COMMANDS; i++) {

@@ -31,7 +31,7 @@ int dns_servers_print(const void *zone)
 	return EXIT_SUCCESS;
 }
 
-/* The descriptor, or -1 */
+/* Returns the descriptor, or -1 */
 static int server_connect(const char *server)
 {
 	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };

@@ -26,7 +26,7 @@
 #include "run.h"
 #include "text_list.h"
 
-#define SERVER_MS 5000U /* then the next one is asked */
+#define SERVER_MS 5000U /* timeout for each name server */
 
 /* ---- lists ---- */
 
@@ -50,7 +50,7 @@ static void list_clear(struct domain_dns_list *l)
 	*l = (struct domain_dns_list){ NULL, 0 };
 }
 
-/* The caller's to free() */
+/* The caller frees the result. */
 static char *list_join(const struct domain_dns_list *l, const char *between)
 {
 	char *text = NULL;
@@ -64,7 +64,7 @@ static char *list_join(const struct domain_dns_list *l, const char *between)
 	return text;
 }
 
-/* In the spelling of inet_ntop() */
+/* Adds the address as inet_ntop() spells it */
 static void address_add(struct domain_dns_list *l, const char *address)
 {
 	int family = strchr(address, ':') != NULL ? AF_INET6 : AF_INET;
@@ -101,7 +101,7 @@ static bool lines_read(int (*work)(const void *arg), const void *arg, uint64_t t
 
 /* ---- the name ---- */
 
-/* The caller's to free(); NULL: testparm has failed */
+/* Returns the setting's value, which the caller frees; NULL if testparm has failed */
 static char *setting_read(const struct domain_dns *d, const char *name)
 {
 	const char *const argv[] = { "testparm",
@@ -275,7 +275,7 @@ static char *command_text(const struct domain_dns *d)
 	return text;
 }
 
-/* Only the next comparison shows whether it has worked */
+/* Only the next comparison shows whether the command has worked */
 static void command_run(const struct domain_dns *d)
 {
 	struct domain_dns_list words = command_words(d);

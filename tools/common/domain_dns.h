@@ -46,13 +46,14 @@ struct domain_dns {
 	struct domain_dns_list foreign; /* there, and neither wanted nor dropped; these stay */
 	bool has_other_types; /* of records, such as TXT or CNAME; an update then refuses */
 	char *change;	      /* for a plan: "add A to HOST in DNS"; NULL unless it differs */
-	char *command;	      /* that does it by hand; NULL: there is none, or no need */
+	char *command;	      /* makes the change by hand; NULL: there is none, or no need */
 	char *sentence;	      /* the state, or what the admin has to do, with the command */
 };
 
-/* A service address. Both copy the text, and ignore what is no IP address. */
+/* Adds a service address. This and the next function copy the text, and ignore what is no IP address. */
 void domain_dns_want(struct domain_dns *d, const char *address);
-/* An address that may be deleted unless it is wanted: a former service address, or a foreign one that the plan names */
+/* Adds an address that may be deleted unless it is wanted: a former service address, or a foreign one that the plan
+ * names */
 void domain_dns_drop(struct domain_dns *d, const char *address);
 
 /* Asks the domain's name servers. Changes nothing, and needs no account. */

@@ -10,7 +10,7 @@
 
 /* Longer than any name of commands.def or of the reference: a longer word resembles none */
 #define NAME_SIZE 32
-#define NEAR_MAX  6 /* names that are suggested */
+#define NEAR_MAX  6 /* maximum number of suggestions */
 #define UNLIKE	  SIZE_MAX
 
 /* ---- descriptions ---- */
@@ -52,7 +52,7 @@ static bool is_first_word(const char *word)
 	return false;
 }
 
-/* first_word NULL: all */
+/* Prints all commands if first_word is NULL */
 static void commands_print(const char *first_word)
 {
 	const char *group = NULL;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* help.h: --help, and what a user is told who has mistyped a command or an option */
+/* help.h: --help, and the hints for a mistyped command or option */
 #ifndef COTDB_HELP_H
 #define COTDB_HELP_H
 
@@ -17,7 +17,7 @@ void help_hint_print(FILE *out, const char *name);
 /* Report wrong usage, with what was probably meant. They return the exit code. */
 int help_unknown_command(struct tool *t, const struct tool_words *words);
 int help_unknown_option(struct tool *t, const char *word);
-/* name_at gives the names that are known besides the commands, and NULL behind the last */
+/* name_at gives the names that are known besides the commands, and NULL after the last */
 int help_unknown_name(struct tool *t, const char *word, const char *(*name_at)(size_t i));
 
 #endif

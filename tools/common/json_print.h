@@ -15,7 +15,7 @@
  * False: it could not be written */
 bool json_print(FILE *out, struct json_object *object, int style);
 
-/* {"code": CODE, "text": "TEXT"}: what a command says of how it ended */
+/* {"code": CODE, "text": "TEXT"}: the outcome of a command */
 struct json_object *json_outcome(int code, const char *text);
 
 #endif

@@ -17,7 +17,7 @@
 #include <wctype.h>
 #include "lib/utf8.h"
 
-/* Makes it this thread's locale, and returns the previous one. Where C.UTF-8 was removed, only ASCII has cases. */
+/* Makes C.UTF-8 this thread's locale, and returns the previous one. Where C.UTF-8 was removed, only ASCII has cases. */
 static locale_t locale_enter(void)
 {
 	static locale_t utf8;
@@ -29,7 +29,7 @@ static locale_t locale_enter(void)
 	return uselocale(utf8);
 }
 
-/* The caller's to free(). Bytes that are not in UTF-8 stay as they are. */
+/* The caller frees the result. Bytes that are not in UTF-8 stay as they are. */
 static char *name_fold(struct slice name)
 {
 	char *folded = malloc(2 * name.len + MB_LEN_MAX), *to = folded; /* 2 bytes may become 3 */

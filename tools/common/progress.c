@@ -20,7 +20,7 @@
 #define BAR_COLUMNS   30U
 #define FRAME_COLUMNS sizeof(" [] 100%") /* with the last column */
 
-/* One per process, as standard error is */
+/* There is one bar per process, as there is one standard error */
 static struct {
 	char label[LABEL_COLUMNS + 1]; /* "": nothing is drawn */
 	uint64_t drawn_ms;

@@ -13,7 +13,7 @@ bool progress_is_shown(const struct tool *t);
 /* Draws "WHAT NAME [####      ]  40%", or without the bar if total is 0. May be called as often as there is news. */
 void progress_show(const struct tool *t, const char *what, const char *name, uint64_t done,
 		   uint64_t total);
-/* Erases it. Call this before printing anything else; tool_fail() does. */
+/* Erases the bar. Call this before printing anything else; tool_fail() does. */
 void progress_clear(void);
 /* Prints a line that stays, on standard output and at once; nothing with --json */
 void progress_say(const struct tool *t, const char *format, ...)

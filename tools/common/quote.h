@@ -5,11 +5,12 @@
 
 #include <stdbool.h>
 
-/* The word or NAME=VALUE for a shell, and for crmsh, which splits lines as a shell does; the caller's to free() */
+/* Quotes the word or NAME=VALUE for a shell, and for crmsh, which splits lines as a shell does; the caller's to
+ * free() */
 char *migrate_quote(const char *text);
-/* crmsh 4.4 stores another text than was given (letters beyond ASCII), or refuses it (a backslash) */
+/* Whether crmsh can store the text. crmsh 4.4 alters letters beyond ASCII, and refuses a backslash. */
 bool migrate_crm_takes(const char *text);
-/* Whether it is a name in Pacemaker that needs no quotes anywhere */
+/* Whether the text is a Pacemaker name that never needs quotes */
 bool migrate_is_name(const char *text);
 
 #endif

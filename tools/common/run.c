@@ -14,9 +14,9 @@
 #include "lib/monotonic.h"
 #include "lib/text.h"
 
-#define POLL_MS	  50U /* between two looks at the size of the output */
-#define DEATH_MS  20U /* no longer: a child that hangs in a file system cannot be killed */
-#define NOT_FOUND 127 /* as a shell has it */
+#define POLL_MS	  50U /* interval of checks on the output's size */
+#define DEATH_MS  20U /* short, because a child that hangs in a filesystem cannot be killed */
+#define NOT_FOUND 127 /* a shell's exit code for a missing program */
 
 struct call {
 	int (*work)(const void *arg);

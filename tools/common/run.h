@@ -8,7 +8,7 @@
 
 struct run {
 	/* Set by run_end() */
-	char *output; /* with a NUL behind it; the caller's to free() */
+	char *output; /* NUL-terminated; the caller frees it */
 	size_t len_bytes;
 	const char *errors; /* its standard error, never NULL; freed with the output */
 	bool has_exited;    /* by itself, so the output is complete */
@@ -23,16 +23,16 @@ struct run {
 struct run run_start(int (*work)(const void *arg), const void *arg);
 /* A work() that runs a program. argv: an array of words that ends with NULL. Searches PATH. */
 int run_exec(const void *argv);
-/* Whether it has ended, or has printed too much, by that time of monotonic_ms(); 0 does not wait */
+/* Whether the child has ended, or has printed too much, by that time of monotonic_ms(); 0 does not wait */
 bool run_wait(struct run *r, uint64_t deadline_ms);
-/* Kills what is left of it and of its children, and fills in the result */
+/* Kills the child and its own children if they still run, and fills in the result */
 void run_end(struct run *r);
 
-/* All of the above. The output is NULL unless the child has exited by itself. */
+/* Starts work(), waits for it and ends the run. The output is NULL unless the child has exited by itself. */
 struct run run_function(int (*work)(const void *arg), const void *arg, unsigned int timeout_ms);
 /* The same for a program, whose standard input is a regular file with that content */
 struct run run_program(const char *const *argv, struct slice input, unsigned int timeout_ms);
-/* Lends its errors, or else its output, where some programs print these; never NULL */
+/* Lends the child's standard error, or else its output, where some programs print errors. Never NULL. */
 const char *run_complaint(const struct run *r);
 /* "PROGRAM failed (FAILURE): the first line of its complaint". Call it before the output is freed. */
 void run_explain(const struct run *r, const char *program, char *text, size_t size);

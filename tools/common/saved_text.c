@@ -5,15 +5,15 @@
 #include <stdbool.h>
 #include <string.h>
 
-#define MARK "\xEF\xBB\xBF" /* of UTF-8 */
+#define MARK "\xEF\xBB\xBF" /* UTF-8's byte order mark */
 
 static bool is_utf16(const char *text, size_t len)
 {
 	return len >= 2 && (memcmp(text, "\xFF\xFE", 2) == 0 || memcmp(text, "\xFE\xFF", 2) == 0);
 }
 
-/* In place, as what a configuration has takes half the room then. False: it has characters that take more, or is cut
- * off */
+/* Converts in place, since the characters of a configuration shrink to half their size. False: the text has characters
+ * that need more space, or is truncated. */
 static bool utf16_convert(char *text, size_t *len)
 {
 	size_t low = (unsigned char)text[0] == 0xFF ? 0 : 1, to = 0;

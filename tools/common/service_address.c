@@ -84,7 +84,8 @@ static void address_increment(struct service_address *a)
 	(void)inet_ntop(a->family, a->bytes, a->text, sizeof(a->text));
 }
 
-/* Not unspecified, loopback, multicast, reserved, or an IPv6 address that needs a scope or stands for an IPv4 one */
+/* Whether the address is not unspecified, loopback, multicast, reserved, or an IPv6 address that needs a scope or
+ * stands for an IPv4 one */
 static bool is_for_servers(const struct service_address *a)
 {
 	const uint8_t *b = a->bytes;
@@ -112,7 +113,7 @@ static bool address_append(struct service_addresses *all, const struct service_a
 	return true;
 }
 
-/* Ends the text at that character; what follows it, or NULL */
+/* Cuts the text at that character. Returns the rest, or NULL. */
 static char *cut_at(char *text, char c)
 {
 	char *at = strchr(text, c);
@@ -200,7 +201,7 @@ static bool subnet_has(const struct service_address *net, const struct service_a
 struct subnets {
 	struct service_address best; /* the smallest that has the address; prefix 0: none */
 	char rival[IF_NAMESIZE];     /* another interface with that subnet */
-	char list[160];		     /* of all, as far as they fit */
+	char list[160];		     /* all subnets, as far as they fit */
 };
 
 static void subnet_note(struct subnets *s, const struct service_address *net,
@@ -222,7 +223,8 @@ static void subnet_note(struct subnets *s, const struct service_address *net,
 	}
 }
 
-/* A subnet's first address, and in IPv4 its last, are no host's, unless it has only two (RFC 3021, RFC 6164) */
+/* A subnet's first address, and in IPv4 its last, are not host addresses, unless it has only two
+ * (RFC 3021, RFC 6164) */
 static bool is_host(const struct service_address *a)
 {
 	unsigned int ones = 0, bits = bits_of(a) - a->prefix;

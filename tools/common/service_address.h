@@ -36,8 +36,9 @@ bool service_address_is(const struct service_address *a, const char *text);
  * address outside every subnet is accepted only with both an interface and a prefix. */
 bool service_address_place(struct service_address *a, const char *nic,
 			   char error[SERVICE_ADDRESS_ERROR_SIZE]);
-/* Whether neither this node nor a machine on the address's link has any of them, which are placed. Asks by ARP or
- * neighbour discovery, which needs root and takes a second. Leave out addresses that the cluster has already. */
+/* Whether neither this node nor a machine on the address's link has any of the addresses. They must have been placed.
+ * Asks by ARP or neighbour discovery, which needs root and takes a second. Leave out addresses that the cluster has
+ * already. */
 bool service_addresses_are_free(const struct service_addresses *all,
 				char error[SERVICE_ADDRESS_ERROR_SIZE]);
 

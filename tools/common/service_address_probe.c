@@ -84,7 +84,7 @@ static bool arp_ask(struct probe *p, const struct service_address *a)
 	       sendto(*fd, &request, sizeof(request), 0, (struct sockaddr *)&to, sizeof(to)) > 0;
 }
 
-/* To the address's solicited-node group (RFC 4291, 2.7.1). The kernel adds the checksum. */
+/* Sends a solicitation to the address's solicited-node group (RFC 4291, 2.7.1). The kernel adds the checksum. */
 static bool nd_ask(struct probe *p, const struct service_address *a)
 {
 	struct sockaddr_in6 to = { .sin6_family = AF_INET6,

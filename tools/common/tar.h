@@ -18,13 +18,13 @@ struct tar_header {
 };
 _Static_assert(sizeof(struct tar_header) == TAR_BLOCK_BYTES, "a header is one block");
 
-/* Of the file FOLDER/NAME, which only root may read. They are cut to 154 and 99 bytes; folder may be "". Release 0.3
- * compares these bytes in a backup, so they must not change. */
+/* The header of the file DIRECTORY/NAME, which only root may read. The two names are cut to 154 and 99 bytes; directory
+ * may be "". Release 0.3 compares these bytes in a backup, so they must not change. */
 struct tar_header tar_header(const char *directory, const char *name, uint64_t len_bytes,
 			     uint64_t modified_s);
 /* Whether these bytes are a header, of any tar program; if so, how many bytes of data follow it */
 bool tar_header_read(const struct tar_header *h, uint64_t *len_bytes);
-/* A file that has this text */
+/* Adds a file with this text */
 void tar_add(FILE *out, const char *directory, const char *name, const char *text, time_t modified);
 void tar_end(FILE *out);
 

@@ -98,7 +98,7 @@ int tool_fail_errno(struct tool *t, int error, const char *what)
 	}
 }
 
-/* In a build folder the programs lie side by side */
+/* In a build directory the programs lie side by side */
 static void program_find(const char *name, char path[PATH_MAX])
 {
 	char own[PATH_MAX] = "";

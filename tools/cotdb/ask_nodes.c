@@ -31,7 +31,7 @@ static void node_ask(struct cotdb *h, struct cotdb_control c, struct json_object
 		one->error = -ETIMEDOUT;
 }
 
-/* Whether it was awaited: it may also be the late answer to an earlier question */
+/* Returns whether the reply was awaited. It may also be a late answer to an earlier question. */
 static bool reply_take(struct node_answers *a, const struct cotdb_event *e)
 {
 	for (struct node_answer *one = a->of; one < a->of + a->n; one++) {

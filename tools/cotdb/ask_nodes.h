@@ -27,7 +27,7 @@ struct node_answers {
 void ask_nodes(struct cotdb *h, struct json_object *status, const struct cotdb_control *c,
 	       uint64_t deadline_ms, struct node_answers *a);
 void node_answers_free(struct node_answers *a);
-/* Its error, as a sentence about that node */
+/* The answer's error, as a sentence about that node */
 const char *node_answer_why(const struct node_answer *one);
 
 #endif

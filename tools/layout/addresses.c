@@ -10,7 +10,7 @@
 
 #define PREFIX "p_ip"
 
-/* Pacemaker keeps each of a set with a negative score away from all before it. The time that its scheduler takes
+/* Pacemaker keeps each member of a set with a negative score away from all before it. The time that its scheduler takes
  * doubles with each member (2.1.5: a second for 20), so many addresses make several sets. */
 #define APART_MOST 12
 /* The scores of a set add up. Their sum stays far below the stickiness, so they never move an address that runs. */
@@ -69,7 +69,7 @@ static void primitive_add(struct layout_plan *plan, const struct layout_spec *sp
 	layout_mark(o, spec);
 }
 
-/* What the ids of an address's own constraints are made of: l_ip1_link for p_ip1 */
+/* The stem for the ids of an address's own constraints: l_ip1_link for p_ip1 */
 static const char *stem(const char *id)
 {
 	return is_numbered(id) ? id + strlen("p_") : id;

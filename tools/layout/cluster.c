@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cluster.c: the resources of a right cluster, and what ties them together (layout.h). doc/configure.md and
+ * cluster.c: the resources of a correct cluster, and what ties them together (layout.h). doc/configure.md and
  * doc/filesystems.md have the reasons for the values.
  */
 #include "config.h"
@@ -11,8 +11,8 @@
 #include "tools/common/text_list.h"
 
 #define DLM "p_dlm"
-/* It outweighs the stickiness of a filesystem and of all addresses together. A mandatory colocation would also stop the
- * filesystem whenever cotdb is stopped on all nodes. */
+/* This score outweighs the stickiness of a filesystem and of all addresses together. A mandatory colocation would also
+ * stop the filesystem whenever cotdb is stopped on all nodes. */
 #define ANCHOR_SCORE "500000"
 
 static unsigned int or_else(unsigned int value, unsigned int dflt)
@@ -34,7 +34,8 @@ struct layout_object *layout_clone(struct layout_plan *plan, const char *id, con
 	return o;
 }
 
-/* The second runs only after the first, and where that is. The names are for the ids: o_fs_cotdb and l_cotdb_fs. */
+/* Makes the second resource start after the first, and on the same node. The names are for the ids: o_fs_cotdb and
+ * l_cotdb_fs. */
 static void order_and_colocate(struct layout_plan *plan, const char *first, const char *first_name,
 			       const char *then, const char *then_name, bool is_promoted)
 {
@@ -59,7 +60,7 @@ struct fs_names {
 	char stem[24], primitive[32], group[32], clone[32];
 };
 
-/* Those of the wish's filesystem i: fs, p_fs, g_fs and c_fs, and then fs2 and so on */
+/* The ids of the spec's filesystem i: fs, p_fs, g_fs and c_fs, and then fs2 and so on */
 static struct fs_names fs_names(size_t i)
 {
 	struct fs_names names = { .stem = "fs" };
@@ -105,7 +106,7 @@ static void fs_primitive(struct layout_plan *plan, const struct layout_filesyste
 	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
 }
 
-/* A DLM that is made is in a group with the first filesystem that needs it; the others need that one's clone */
+/* A new DLM is grouped with the first filesystem that needs it. The other filesystems depend on that group's clone. */
 void layout_filesystems(struct layout_plan *plan, const struct layout_spec *spec)
 {
 	const char *dlm = spec->dlm;
@@ -135,7 +136,7 @@ void layout_filesystems(struct layout_plan *plan, const struct layout_spec *spec
 	}
 }
 
-/* Those from the wish's filesystem first on */
+/* Adds the constraints with the spec's filesystems, from index `first` on */
 static void filesystems_tie(struct layout_plan *plan, const struct layout_spec *spec, size_t first,
 			    bool is_for_shares, const char *id, const char *name)
 {
@@ -201,7 +202,7 @@ static void smbd_add(struct layout_plan *plan, const struct layout_spec *spec)
 		layout_set(&o->params, "winbindd", "true");
 	params_add(o, spec->smbd_params, spec->n_smbd_params);
 	layout_start_stop(o, LAYOUT_START_S, LAYOUT_STOP_S);
-	/* It has to outlast the same pauses of corosync as cotdb's */
+	/* smbd's monitor has to outlast the same pauses of corosync as cotdb's */
 	(void)layout_monitor(o, or_else(spec->smbd_monitor_s, LAYOUT_MONITOR_S),
 			     spec->monitor_timeout_s > LAYOUT_SMBD_TIMEOUT_S
 				 ? spec->monitor_timeout_s
@@ -237,7 +238,7 @@ static void stack_tie(struct layout_plan *plan, const struct layout_spec *spec,
 	layout_member(o, layout_ids(spec).smbd_clone);
 }
 
-/* cotdb and smbd on the wish's first filesystem, with one order and one colocation for all three */
+/* Adds cotdb and smbd on the spec's first filesystem, with one order and one colocation for all three */
 static void stack_add(struct layout_plan *plan, const struct layout_spec *spec)
 {
 	struct fs_names names = fs_names(0);
@@ -281,7 +282,7 @@ static void anchors_tie(struct layout_plan *plan, const struct layout_spec *spec
 	}
 }
 
-/* What fails over as a whole, with active and passive */
+/* Adds the group that fails over as a whole between active and passive nodes */
 static void group_add(struct layout_plan *plan, const struct layout_spec *spec)
 {
 	struct layout_object *o = layout_add(plan, LAYOUT_GROUP_OF, layout_ids(spec).group);
@@ -326,8 +327,8 @@ struct layout_object *layout_remote_ban(struct layout_plan *plan, const char *id
 	return o;
 }
 
-/* They are about the clones that the plan has so far, and what serves clients. Such a node may lack the agents, so
- * nothing is probed there. */
+/* The bans cover the clones that the plan has so far, and the resources that serve clients. A banned node may lack the
+ * agents, so nothing is probed there. */
 void layout_bans(struct layout_plan *plan, const struct layout_spec *spec)
 {
 	char **addresses = layout_address_ids(spec), **ids = NULL, *pattern;
@@ -390,7 +391,7 @@ void layout_witness(struct layout_plan *plan, const struct layout_spec *spec)
 	text_list_free(ids, spec->n_addresses);
 }
 
-/* With Pacemaker's own times for services of systemd. nmbd directs clients to its own node, so it runs only where
+/* Uses Pacemaker's default times for systemd services. nmbd directs clients to its own node, so it runs only where
  * smbd does. */
 void layout_nmbd(struct layout_plan *plan, const struct layout_spec *spec, const char *agent)
 {

@@ -11,7 +11,7 @@
 
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
 
-/* What stands before the object of that id, after an empty line */
+/* The comment that precedes the object of that id, after an empty line */
 static const struct {
 	const char *id, *text;
 } comments[] = {
@@ -90,7 +90,7 @@ static const char *comment_of(const struct layout_object *o)
 	return NULL;
 }
 
-/* In paragraphs; the first object has a comment */
+/* Prints the plan in paragraphs; the first object has a comment */
 static void plan_print(const struct layout_plan *plan, enum layout_tool tool)
 {
 	if (tool == LAYOUT_PCS)

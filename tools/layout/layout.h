@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * layout.h: the one description of a right cluster. A wish becomes a plan, which is a list of Pacemaker's objects;
+ * layout.h: the one description of a correct cluster. A spec becomes a plan, which is a list of Pacemaker's objects;
  * a plan is printed for crmsh or pcs, or merged into a CIB. Nothing here looks at the machine or runs a program.
  *
  * With all nodes active the plan is, in crmsh's words:
@@ -38,7 +38,7 @@
 #define LAYOUT_COTDB_CLONE "c_cotdb"
 #define LAYOUT_SMBD	   "p_smbd"
 #define LAYOUT_SMBD_CLONE  "c_smbd"
-#define LAYOUT_GROUP	   "g_files" /* of active and passive */
+#define LAYOUT_GROUP	   "g_files" /* for active and passive nodes */
 #define LAYOUT_IPS_ORDER   "o_ips"
 #define LAYOUT_IPS_PLACE   "l_ips"	/* a cluster that has this is in the short form */
 #define LAYOUT_IPS_APART   "l_ip_apart" /* further ones have a number, from 2 */
@@ -51,7 +51,7 @@
 #define LAYOUT_OLD_SERVED  "l_served_ips"
 #define LAYOUT_OLD_LINK	   "l_link_ips"
 
-/* What `cotdb check` proposes, too; times in seconds */
+/* Values that `cotdb check` proposes too. Times are in seconds. */
 #define LAYOUT_START_S		 60
 #define LAYOUT_STOP_S		 60
 #define LAYOUT_MONITOR_S	 10
@@ -65,7 +65,7 @@
 #define LAYOUT_TEXT(number) LAYOUT_QUOTE(number)
 #define LAYOUT_QUOTE(word)  #word
 
-/* ---- the wish: all texts are borrowed, and 0 or NULL is the default ---- */
+/* ---- the spec: all texts are borrowed, and 0 or NULL is the default ---- */
 
 struct layout_setting {
 	const char *name, *value;
@@ -81,7 +81,7 @@ struct layout_filesystem {
 };
 
 struct layout_address {
-	const char *id; /* NULL: p_ipN, with the lowest N that no other address of the wish has */
+	const char *id; /* NULL: p_ipN, with the lowest N that no other address of the spec has */
 	const char *ip;
 	unsigned int prefix;
 	const char *nic; /* NULL: IPaddr2 looks for it */
@@ -115,7 +115,7 @@ struct layout_spec {
 	    *dlm; /* the clone of a DLM that exists; NULL: one is made, if a filesystem needs it */
 	bool has_winbindd;
 	bool is_smbd_stopped;
-	const struct layout_setting *cotdb_params, *smbd_params; /* further ones */
+	const struct layout_setting *cotdb_params, *smbd_params; /* additional parameters */
 	size_t n_cotdb_params, n_smbd_params;
 	const struct layout_address *addresses;
 	size_t n_addresses;
@@ -167,12 +167,12 @@ struct layout_op {
 struct layout_object {
 	enum layout_kind kind;
 	char *id;      /* of a property: its name */
-	bool replaces; /* one of this id may be there, and has to go */
+	bool replaces; /* an object with this id may exist, and has to go */
 	char *agent;   /* of a primitive: CLASS:PROVIDER:TYPE or CLASS:TYPE */
 	struct layout_pairs params, meta;
 	struct layout_op op[3];
 	size_t n_ops;
-	/* What is in a group or clone; what a constraint orders or places */
+	/* The members of a group or clone, or the resources that a constraint orders or places */
 	char **members;
 	size_t n_members;
 	/* What the members start after, or are placed with. NULL in an order or colocation: each needs the one before */
@@ -199,22 +199,22 @@ struct layout_object *layout_find(const struct layout_plan *plan, const char *id
 /* Adds the whole cluster */
 void layout_cluster(struct layout_plan *plan, const struct layout_spec *spec);
 
-/* Its parts, in their order. Each brings its own order and colocation, in place of o_stack and l_stack. */
+/* The cluster's parts, in their order. Each brings its own order and colocation, in place of o_stack and l_stack. */
 void layout_properties(struct layout_plan *plan, const struct layout_spec *spec);
 void layout_filesystems(struct layout_plan *plan, const struct layout_spec *spec);
 void layout_cotdb(struct layout_plan *plan, const struct layout_spec *spec);
 void layout_smbd(struct layout_plan *plan, const struct layout_spec *spec);
 /*
- * Also for one more address, or one less, in a cluster in the short form: the wish lists all addresses that it is to
- * have, those that it has with exists. Their constraints then replace the old ones. With active and passive
- * the new addresses have to be added to the group by the caller.
+ * Also adds or removes an address in a cluster in the short form: the spec lists all wanted addresses, and sets
+ * `exists` for those that the cluster has. Their constraints then replace the old ones. With active and passive the new
+ * addresses have to be added to the group by the caller.
  */
 void layout_addresses(struct layout_plan *plan, const struct layout_spec *spec);
 void layout_bans(struct layout_plan *plan, const struct layout_spec *spec);
 
 /*
- * The addresses of the wish that do not exist, for a cluster in the long form: each with constraints of its own, and
- * nothing is replaced. smbd: the outermost id of smbd's resource; smbd_primitive: that of its primitive.
+ * Adds the addresses of the spec that do not exist, for a cluster in the long form: each with constraints of its own,
+ * and nothing is replaced. smbd: the outermost id of smbd's resource; smbd_primitive: that of its primitive.
  */
 void layout_addresses_long(struct layout_plan *plan, const struct layout_spec *spec,
 			   const char *smbd, const char *smbd_primitive);
@@ -224,12 +224,12 @@ size_t *layout_subnets(const struct layout_address *addresses, size_t n);
 /* The pattern of a ban, which matches exactly these ids; the caller's to free() */
 char *layout_pattern(char *const *ids, size_t n);
 
-/* The clone c_witness, and its constraints with smbd and the wish's addresses */
+/* Adds the clone c_witness, and its constraints with smbd and the spec's addresses */
 void layout_witness(struct layout_plan *plan, const struct layout_spec *spec);
-/* The clone c_nmbd, of that agent */
+/* Adds the clone c_nmbd, of that agent */
 void layout_nmbd(struct layout_plan *plan, const struct layout_spec *spec, const char *agent);
 
-/* Single objects; what they return is lent by the plan. kind: "Mandatory" or "Optional" */
+/* These add single objects, and the plan lends the result. kind: "Mandatory" or "Optional" */
 struct layout_object *layout_order(struct layout_plan *plan, const char *id, const char *kind,
 				   const char *first, const char *then);
 struct layout_object *layout_colocation(struct layout_plan *plan, const char *id,
@@ -245,10 +245,10 @@ struct layout_object *layout_clone(struct layout_plan *plan, const char *id, con
 /* Keeps that resource off remote and guest nodes. NULL: the caller sets a pattern */
 struct layout_object *layout_remote_ban(struct layout_plan *plan, const char *id,
 					const char *resource);
-/* An object with nothing else in it, and one more member */
+/* These add an empty object, and a member to an object */
 struct layout_object *layout_add(struct layout_plan *plan, enum layout_kind kind, const char *id);
 void layout_member(struct layout_object *o, const char *id);
-/* Sets it, in place of a value that it has */
+/* Sets the pair, replacing any earlier value */
 void layout_set(struct layout_pairs *pairs, const char *name, const char *value);
 void layout_pairs_free(struct layout_pairs *pairs);
 
@@ -266,25 +266,26 @@ enum layout_tool {
 char *layout_problem(const struct layout_plan *plan, enum layout_tool tool);
 
 void layout_print(FILE *out, const struct layout_plan *plan, enum layout_tool tool);
-/* For crmsh or pcs */
+/* Prints one object for crmsh or pcs */
 void layout_print_object(FILE *out, const struct layout_object *o, enum layout_tool tool);
 /* One line for a shell that adds this clone or constraint with crmsh or pcs; the caller's to free() */
 char *layout_command(const struct layout_object *o, enum layout_tool tool);
-/* What a shell script has before and after that, so that all of it is one transaction */
+/* Print the beginning and end of a shell script that makes all commands between them one transaction */
 void layout_print_begin(FILE *out, enum layout_tool tool);
 void layout_print_end(FILE *out, enum layout_tool tool);
 
 /*
  * The text of a CIB (<cib> or <configuration>) with the plan's objects in it, in place of those of the same ids; for
- * `cibadmin --replace` or crm_diff. The caller's to free(). NULL: the text is no CIB.
+ * `cibadmin --replace` or crm_diff. The caller frees the result. NULL: the text is no CIB.
  */
 char *layout_merge(const struct layout_plan *plan, const char *cib, size_t len);
 
 /* ---- Samba: the settings are added to pairs, which begins as { 0 } ---- */
 
-/* [global]. name: the server's, which is the same on all nodes */
+/* The settings of [global]. name: the server's name, which is the same on all nodes */
 void layout_samba_global(struct layout_pairs *pairs, const char *name);
-/* A writable share. is_root_local: each node may have its own locks for the root (configure.md, "A share's root") */
+/* The settings of a writable share. is_root_local: each node may have its own locks for the root (configure.md, "A
+ * share's root") */
 void layout_samba_share(struct layout_pairs *pairs, const char *path, bool is_root_local);
 
 #endif

@@ -32,7 +32,7 @@ static void line_break(struct line *l)
 	l->column = strlen(INDENT);
 }
 
-/* Words that need no quotes, and stay on one line */
+/* Prints words that need no quotes, and stay on one line */
 static void __attribute__((format(printf, 2, 3))) put(struct line *l, const char *format, ...)
 {
 	va_list args;
@@ -47,7 +47,7 @@ static void __attribute__((format(printf, 2, 3))) put(struct line *l, const char
 	free(text);
 }
 
-/* One word, whatever is in it */
+/* Prints any text as one word */
 static void __attribute__((format(printf, 2, 3))) word(struct line *l, const char *format, ...)
 {
 	char *text, *quoted;
@@ -134,7 +134,7 @@ static void crm_score(struct line *l, const char *score)
 					      : score);
 }
 
-/* In parentheses they have nothing to do with each other */
+/* Resources in parentheses are independent of each other */
 static void crm_set(struct line *l, const struct layout_object *o)
 {
 	if (o->n_members > 1)
@@ -250,7 +250,7 @@ static void pcs_head(struct line *l, const char *words)
 	put(l, "pcs %s%s", l->is_alone ? "" : "-f \"$cib\" ", words);
 }
 
-/* Without one, pcs chooses an id that is free */
+/* Without an id, pcs chooses a free one */
 static void pcs_id(struct line *l, const char *option, const struct layout_object *o)
 {
 	if (!l->is_alone)

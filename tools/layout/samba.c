@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* samba.c: the settings of Samba that a right cluster needs (layout.h) */
+/* samba.c: the settings of Samba that a correct cluster needs (layout.h) */
 #include "config.h"
 #include "layout.h"
 

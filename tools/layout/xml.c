@@ -42,7 +42,7 @@ static xmlNode *child_add(xmlNode *parent, const char *name)
 	return n;
 }
 
-/* With the id of its parent, and that behind it */
+/* Adds a child whose id is its parent's plus a suffix */
 static xmlNode *part_add(xmlNode *parent, const char *name, const char *suffix)
 {
 	xmlNode *n = child_add(parent, name);

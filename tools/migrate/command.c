@@ -12,7 +12,7 @@
 
 /* ---- comments ---- */
 
-/* In lines of a fair width, each behind '#'; no character of a value can end a line or move the cursor */
+/* Prints wrapped lines, each after a '#'. No character of a value can end a line or move the cursor. */
 static void comment_put(FILE *out, const char *indent, const char *raw)
 {
 	char *whole = text_copy(raw), *text = whole;
@@ -82,7 +82,7 @@ void migrate_explain(struct migrate_writer *w, enum migrate_place place)
 		if ((item->row != NULL ? item->row->place : MIGRATE_OTHER) != place)
 			continue;
 		if (text != NULL && strcmp(text, migrate_item_text(item)) !=
-					0) /* once for all that follow one another */
+					0) /* once for a run of such settings */
 			comment_put(w->out, "     ", text);
 		text = migrate_item_text(item);
 		item_print(w, item);

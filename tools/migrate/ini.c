@@ -18,7 +18,7 @@ static bool is_blank(char c)
 	return c != '\0' && strchr(BLANKS, c) != NULL;
 }
 
-/* Passes empty lines and comments, which are whole lines and are never continued; false: nothing else is left */
+/* Skips empty lines and comments, which are whole lines and are never continued; false: nothing else is left */
 static bool line_find(char **text, unsigned int *line)
 {
 	while (**text != '\0') {
@@ -124,7 +124,7 @@ static void option_add(struct conf *f, const char *option, const char *value)
 	struct migrate_item *i;
 	char name[192];
 
-	/* no name that is cut off here is a known one */
+	/* a name that is truncated here cannot be a known one */
 	(void)snprintf(name, sizeof(name), "%.60s/%.120s", f->section, option);
 	i = migrate_add(f->c, MIGRATE_CONF, f->file, f->line, name, value, false);
 	if (i->row == NULL)
@@ -170,7 +170,7 @@ void migrate_parse_conf(struct migrate_config *c, const char *file, char *text)
 
 	while ((p = line_take(&text, &f.line)) != NULL)
 		conf_line(&f, p);
-	/* wherever the two stand: main() in ctdb/server/ctdbd.c */
+	/* The order of the two lines does not matter: main() in ctdb/server/ctdbd.c */
 	for (size_t k = first; f.has_cluster_lock && k < c->items; k++)
 		if (c->item[k].row != NULL &&
 		    strcmp(c->item[k].row->name, "cluster/recovery lock") == 0)

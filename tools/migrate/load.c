@@ -19,7 +19,7 @@
 #define BASE	   "/etc/ctdb/"
 #define SCRIPTS	   "events/legacy"
 
-/* Of the package, which people seldom change, and none of which holds settings */
+/* Files of the ctdb package, which are seldom changed and hold no settings */
 static const char *const ordinary[] = {
 	"ctdb.conf",
 	"script.options",
@@ -52,7 +52,7 @@ static void path_join(char path[4096], const char *directory, const char *file)
 		path[0] = '\0'; /* no file has such a path */
 }
 
-/* All of a file, NULL: there is none, or it cannot be used, which is noted. The caller's to free() */
+/* Returns the whole file, which the caller frees. NULL: it is missing, or it is unusable, which is noted. */
 static char *file_read(struct migrate_config *c, const char *directory, const char *file)
 {
 	char path[4096], to[256] = "", *text;
@@ -75,7 +75,7 @@ static char *file_read(struct migrate_config *c, const char *directory, const ch
 	}
 	if (!S_ISREG(st.st_mode))
 		return NULL;
-	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC); /* a setting may name one of /proc */
+	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC); /* a setting may name a file in /proc */
 	in = fd >= 0 ? fdopen(fd, "r") : NULL;
 	text = malloc(MOST_BYTES + 1);
 	if (text == NULL)
@@ -99,7 +99,7 @@ static char *file_read(struct migrate_config *c, const char *directory, const ch
 
 typedef void parse(struct migrate_config *c, const char *file, char *text);
 
-/* Whether the file is there */
+/* Returns whether the file exists */
 static bool file_parse(struct migrate_config *c, const char *directory, const char *file, parse *p)
 {
 	size_t problems = c->problems;
@@ -111,7 +111,8 @@ static bool file_parse(struct migrate_config *c, const char *directory, const ch
 	return text != NULL || c->problems > problems;
 }
 
-/* Where in the folder a copy of a file is: below it as below /etc/ctdb, otherwise directly in it */
+/* The path of a file's copy in the directory. A file below /etc/ctdb keeps its relative path, and any other is at the
+ * top. */
 static const char *copy_name(const char *path)
 {
 	const char *last = strrchr(path, '/');
@@ -122,8 +123,8 @@ static const char *copy_name(const char *path)
 }
 
 /*
- * nodes or public_addresses, or the file that a setting names in its place: what is there by the usual name is then
- * not what ctdbd read. "nodes list" is mostly on the cluster filesystem, and is read there if this machine has it.
+ * Parses nodes or public_addresses, or the file that a setting names in its place. In that case ctdbd did not read the
+ * file with the usual name. "nodes list" is mostly on the cluster filesystem, and is read there if this machine has it.
  * A list that a program prints, or whose name a shell makes, can only be there by the usual name.
  */
 static void list_parse(struct migrate_config *c, const char *directory, const char *file,
@@ -137,7 +138,7 @@ static void list_parse(struct migrate_config *c, const char *directory, const ch
 		(void)file_parse(c, directory, file, p);
 		return;
 	}
-	i = *found; /* which moves when items are added */
+	i = *found; /* copied, because adding items moves it */
 	if (i.row->kind == MIGRATE_CONF && *i.value == '/' &&
 	    strncmp(i.value, BASE, strlen(BASE)) != 0 && file_parse(c, "", i.value, p))
 		return;
@@ -150,7 +151,7 @@ static void list_parse(struct migrate_config *c, const char *directory, const ch
 		    *i.value == '!' ? "write its output to" : "copy that file to", directory, name);
 }
 
-/* file: its path in the folder; name: the last part of that */
+/* file: its path in the directory; name: the last part of that */
 typedef void visit(struct migrate_config *c, const char *directory, const char *file,
 		   const char *name);
 
@@ -160,7 +161,7 @@ static int entry_order(const struct dirent **a, const struct dirent **b)
 	return strcmp((*a)->d_name, (*b)->d_name);
 }
 
-/* Calls each() for the entries of a folder that fit the pattern, by name. False: there is no such folder */
+/* Calls each() for the entries of a directory that fit the pattern, by name. False: there is no such directory */
 static bool directory_each(struct migrate_config *c, const char *directory, const char *sub,
 			   const char *pattern, visit *each)
 {
@@ -184,7 +185,8 @@ static bool directory_each(struct migrate_config *c, const char *directory, cons
 	return true;
 }
 
-/* ctdbd runs what its owner may execute. A link that leads nowhere counts, too: ctdb may not be installed here. */
+/* ctdbd runs each script that its owner may execute. A link that leads nowhere counts, too: ctdb may not be installed
+ * here. */
 static bool is_enabled(const char *directory, const char *file)
 {
 	char path[4096];
@@ -200,7 +202,7 @@ static bool is_left_over(const char *name)
 	       fnmatch("*.rpmnew", name, 0) == 0;
 }
 
-/* From 4.23 on: after ctdb.tunables (ctdb_tunables_load() in ctdb/server/ctdb_tunables.c) */
+/* From 4.23 on, ctdbd reads these files after ctdb.tunables (ctdb_tunables_load() in ctdb/server/ctdb_tunables.c) */
 static void tunables_file(struct migrate_config *c, const char *directory, const char *file,
 			  const char *name)
 {
@@ -215,7 +217,7 @@ static void legacy_options(struct migrate_config *c, const char *directory, cons
 	(void)file_parse(c, directory, file, migrate_parse_shell_apart);
 }
 
-/* ctdbd 4.9 and later (event_script_get_list() in ctdb/common/event_script.c) */
+/* An event script of ctdbd 4.9 and later (event_script_get_list() in ctdb/common/event_script.c) */
 static void legacy_script(struct migrate_config *c, const char *directory, const char *file,
 			  const char *name)
 {
@@ -227,7 +229,7 @@ static void legacy_script(struct migrate_config *c, const char *directory, const
 		migrate_add(c, MIGRATE_SCRIPT, file, 0, script, "", false);
 }
 
-/* Before, all of the package's were there, and variables told what they do: only others count */
+/* Before 4.9, all of the package's scripts were present and variables controlled them, so only other scripts count */
 static void old_script(struct migrate_config *c, const char *directory, const char *file,
 		       const char *name)
 {
@@ -239,7 +241,7 @@ static void old_script(struct migrate_config *c, const char *directory, const ch
 		migrate_add(c, MIGRATE_SCRIPT, file, 0, name, "", false);
 }
 
-/* What notify.sh runs */
+/* A script that notify.sh runs */
 static void notification(struct migrate_config *c, const char *directory, const char *file,
 			 const char *name)
 {

@@ -19,7 +19,7 @@ struct request {
 	struct migrate_spec spec;
 	const char *cib_file; /* NULL: the running cluster's */
 	bool has_no_cib, is_smb_conf;
-	struct layout_filesystem *filesystems; /* those of the wish */
+	struct layout_filesystem *filesystems; /* those of the spec */
 };
 
 static void filesystem_add(struct request *r, const char *id)
@@ -30,7 +30,7 @@ static void filesystem_add(struct request *r, const char *id)
 	r->filesystems[r->spec.n_filesystems++].id = id;
 }
 
-/* The option may be repeated, and t->option has only its last value. 0, or the exit code */
+/* The option may be repeated, and t->option has only its last value. Returns 0, or the exit code */
 static int filesystems_read(struct tool *t, struct request *r)
 {
 	static const char option[] = "--filesystem=";
@@ -117,7 +117,7 @@ static int commands_print(struct tool *t, const char *text)
 	return fputs(text, stdout) != EOF && fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 }
 
-/* ctdbd's files are enough where no Pacemaker runs. 0, or the exit code */
+/* ctdbd's files are enough where no Pacemaker runs. Returns 0, or the exit code */
 static int cib_read(struct tool *t, struct request *r, struct cib **cib)
 {
 	char error[CIB_TEXT_SIZE];

@@ -62,12 +62,12 @@ struct migrate_row {
 	const char *text;
 };
 
-/* NULL: nobody knows it */
+/* Returns NULL for an unknown setting */
 const struct migrate_row *migrate_row(enum migrate_kind kind, const char *name);
 
 /* One setting as it stands in a file */
 struct migrate_item {
-	char *file; /* its name in the folder */
+	char *file; /* its name in the directory */
 	unsigned int line;
 	char *name;  /* "section/option", or a variable; "": text that is no setting */
 	char *value; /* without its quotes */
@@ -86,7 +86,7 @@ struct migrate_node {
 struct migrate_address {
 	char *ip, *nic; /* nic: the first one; "": none */
 	unsigned int bits;
-	bool has_more; /* interfaces */
+	bool has_more; /* it has further interfaces */
 };
 
 struct migrate_config {
@@ -102,15 +102,15 @@ struct migrate_config {
 };
 
 void migrate_config_free(struct migrate_config *c);
-/* Adds a setting; copies all. Lends it until the next one is added */
+/* Adds a setting, and copies all texts. The result is lent until the next one is added. */
 struct migrate_item *migrate_add(struct migrate_config *c, enum migrate_kind kind, const char *file,
 				 unsigned int line, const char *name, const char *value,
 				 bool is_open);
-/* The first reason stays; why is not copied */
+/* Marks a setting as having no effect. The first reason stays; `why` is not copied. */
 void migrate_void(struct migrate_item *i, const char *why);
 /* What becomes of a setting, in sentences */
 const char *migrate_item_text(const struct migrate_item *i);
-/* What no commands can be made of before it is changed. line 0: of the whole file */
+/* Adds a problem, which has to be fixed before any commands can be written. Line 0 stands for the whole file. */
 void migrate_problem(struct migrate_config *c, const char *file, unsigned int line,
 		     const char *format, ...) __attribute__((format(printf, 4, 5)));
 /* The last setting with this use that ctdbd reads, which counts; NULL: none */
@@ -119,18 +119,18 @@ const struct migrate_item *migrate_find(const struct migrate_config *c, enum mig
 /* The number that belongs to a name, at first 0, to be read or set: files may have very many names */
 size_t *migrate_number(void **names, const char *name);
 
-/* Room for one more element behind n; ends the program when there is no memory */
+/* Grows an array of n elements by one. Ends the program when there is no memory. */
 void *migrate_grow(void *p, size_t n, size_t size);
 
 /* ---- values ---- */
 
-/* true, yes, or a number but 0; NULL is allowed */
+/* Whether the setting is true, yes, or a number other than 0. i may be NULL. */
 bool migrate_is_true(const struct migrate_item *i);
 /* A tunable's value; false: it is no number. NULL is allowed */
 bool migrate_tunable(const struct migrate_item *i, uint32_t *value);
 
-/* These give the parameter of cotdb's agents for a setting, the caller's to free(); NULL: its default, or a problem of c.
- * i NULL is allowed. */
+/* These convert a setting to a parameter of cotdb's agents, which the caller frees. NULL: the default applies, or a
+ * problem was added to c. i may be NULL. */
 char *migrate_lock(struct migrate_config *c, const struct migrate_item *i);
 char *migrate_log_level(struct migrate_config *c, const struct migrate_item *i);
 char *migrate_log_file(struct migrate_config *c, const struct migrate_item *i);
@@ -149,7 +149,7 @@ void migrate_parse_shell(struct migrate_config *c, const char *file, char *text)
 /* The same, but files that are read later do not see its variables */
 void migrate_parse_shell_apart(struct migrate_config *c, const char *file, char *text);
 
-/* Reads all that is in the folder. What is wrong are problems of c. */
+/* Reads all files in the directory. Errors are added to c's problems. */
 void migrate_load(struct migrate_config *c, const char *directory);
 
 /* ---- commands ---- */
@@ -165,7 +165,7 @@ struct migrate_spec {
 	const char
 	    *cib_note; /* a sentence on Pacemaker's configuration; NULL: there is nothing to say */
 };
-/* May add problems: then what was written is not to be used */
+/* Writes the script. If this adds problems, its output must not be used. */
 void migrate_write(struct migrate_config *c, const struct migrate_spec *spec, FILE *out);
 
 #endif

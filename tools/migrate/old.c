@@ -115,7 +115,7 @@ bool migrate_is_in(const struct cib_primitive *p, const char *id)
 	return is_same(p->id, id) || is_same(p->group_id, id) || is_same(p->clone_id, id);
 }
 
-/* OLD_DAEMONS: it is none of them */
+/* Returns OLD_DAEMONS if the resource is none of the daemons */
 static enum migrate_daemon daemon_of(const struct migrate_old *old, const struct cib_primitive *p)
 {
 	enum migrate_daemon d = OLD_CTDBD;
@@ -128,7 +128,7 @@ static enum migrate_daemon daemon_of(const struct migrate_old *old, const struct
 /* The members of a resource */
 struct members {
 	struct migrate_fate fate;
-	const struct cib_primitive *before, *behind, *between; /* others than the daemons */
+	const struct cib_primitive *before, *behind, *between; /* members other than the daemons */
 	const struct cib_primitive *daemon;
 };
 
@@ -153,7 +153,7 @@ static struct members members_of(const struct migrate_old *old, const char *id)
 	return m;
 }
 
-/* A group that is not cloned has addresses left, and to its constraints it is what it was */
+/* A group that is not cloned keeps its addresses, so nothing changes for its constraints */
 struct migrate_fate migrate_fate(const struct migrate_old *old, const char *id)
 {
 	struct members m = members_of(old, id);
@@ -173,7 +173,7 @@ const xmlNode *migrate_tag(const struct migrate_old *old, const char *id)
 	return NULL;
 }
 
-/* The element of a primitive that is perhaps in others */
+/* The element of a primitive, which may be nested in other resources */
 static const xmlNode *element_of(const xmlNode *outer, const char *id)
 {
 	const xmlNode *found = NULL;
@@ -260,7 +260,7 @@ static void references_check(struct migrate_old *old, void **ids, const xmlNode 
 	}
 }
 
-/* crmsh would replace what has the name of something new */
+/* crmsh would replace an existing object that has the id of a new one */
 void migrate_ids_check(struct migrate_old *old, const struct migrate_writer *w)
 {
 	const xmlNode *configuration = cib_configuration(old->cib);
@@ -288,7 +288,7 @@ const char *migrate_old_param(const struct migrate_old *old, const char *name, c
 	return value != NULL && *value != '\0' ? value : dflt;
 }
 
-/* ocf_is_true() of ocf-shellfuncs, which is not Pacemaker's truth */
+/* ocf_is_true() of ocf-shellfuncs, which differs from Pacemaker's booleans */
 static bool is_set(const struct migrate_old *old, const char *name)
 {
 	static const char *const yes[] = { "yes",  "true", "1",	 "YES", "TRUE",
@@ -335,7 +335,7 @@ void migrate_old_settings(struct migrate_old *old)
 
 /* ---- finding ---- */
 
-/* Pacemaker sees to that, but a file may have anything */
+/* Pacemaker ensures that elements have ids, but a file may contain anything */
 static bool ids_are_there(struct migrate_old *old, const xmlNode *parent)
 {
 	static const char *const named[] = { "primitive", "group",   "clone",	    "master",
@@ -402,7 +402,7 @@ bool migrate_is_stop(const xmlNode *n)
 	       value != NULL && strcasecmp(value, "Stopped") == 0;
 }
 
-/* By target-role of the clone or group itself, or of the group in it */
+/* Whether the resource is stopped by target-role of the clone or group itself, or of the group in it */
 static bool is_stopped(const xmlNode *outer)
 {
 	FOR_EACH_CHILD (set, outer, "meta_attributes")

@@ -23,7 +23,7 @@ enum migrate_daemon { OLD_CTDBD, OLD_SMBD, OLD_WINBINDD, OLD_NMBD, OLD_DAEMONS }
 /* A resource with addresses for clients in it: a primitive, a group or a clone */
 struct migrate_served {
 	const char *id;
-	/* With c_smbd: no constraint that it keeps says so, or otherwise */
+	/* It needs these constraints with c_smbd, because none that it keeps says the same or the opposite */
 	bool needs_order, needs_colocation;
 };
 
@@ -32,7 +32,7 @@ struct migrate_old {
 	struct migrate_config *c;
 	const struct cib *cib;
 	const struct cib_primitive *daemon[OLD_DAEMONS]; /* NULL: it has no resource */
-	bool starts_smbd, starts_winbindd;		 /* ctdbd does */
+	bool starts_smbd, starts_winbindd;		 /* ctdbd starts them itself */
 	const xmlNode **gone;				 /* the elements that are deleted */
 	size_t gones;
 	xmlDoc *added;
@@ -70,11 +70,11 @@ const xmlNode *migrate_tag(const struct migrate_old *old, const char *id);
 bool migrate_is_concerned(struct migrate_old *old, const xmlNode *element);
 void migrate_gone_add(struct migrate_old *old, const xmlNode *element);
 bool migrate_is_gone(const struct migrate_old *old, const xmlNode *n);
-/* Finds what stays and refers to something that goes, or has the id of something that w has made */
+/* Finds remaining objects that refer to a deleted one, or have the id of one that w has made */
 void migrate_ids_check(struct migrate_old *old, const struct migrate_writer *w);
 /* Sets an attribute, or removes it for NULL */
 void migrate_attr_set(xmlNode *element, const char *name, const char *value);
-/* A copy as the last child of parent; is_deep: with its children */
+/* Adds a copy as the last child of parent; is_deep: with its children */
 xmlNode *migrate_copy_to(xmlNode *parent, const xmlNode *element, bool is_deep);
 /* An element of old->added, which has no parent yet */
 xmlNode *migrate_element_new(const struct migrate_old *old, const char *name);
@@ -83,7 +83,7 @@ bool migrate_is_stop(const xmlNode *n);
 
 /* ---- ties.c ---- */
 
-/* cotdb needs the wish's filesystems, whatever the CIB says */
+/* cotdb needs the spec's filesystems, whatever the CIB says */
 void migrate_ties(struct migrate_old *old, const struct migrate_spec *spec);
 /* Writes those of old->constraints that crmsh and pcs say in few words, and takes them out; then the constraints of
  * the addresses */
@@ -99,9 +99,9 @@ void migrate_places(struct migrate_old *old, bool has_nmbd);
 
 /* The node attribute by which a node says that its smb.conf is ready */
 #define MIGRATE_KEPT "cotdb-smb-conf"
-/* The lines that the agent puts into [global], for text_list_free(); their number */
+/* The lines that the agent puts into [global], for text_list_free(). Returns their number. */
 size_t migrate_smb_conf_lines(const struct migrate_old *old, char ***lines);
-/* cotdb migrate --smb-conf; the exit code. is_live: the CIB is that of this node's cluster */
+/* Runs cotdb migrate --smb-conf, and returns the exit code. is_live: the CIB is that of this node's cluster */
 int migrate_smb_conf(struct tool *t, const struct migrate_old *old, bool is_live);
 
 /* ---- switch.c ---- */

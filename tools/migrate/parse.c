@@ -11,8 +11,8 @@
 #include "tools/common/text_list.h"
 
 /*
- * An address in its usual spelling, and the bits of its family; 0: it is none. One of IPv6 may stand in brackets, and
- * ::ffff:192.0.2.1 is one of IPv4 (ip_from_string() in ctdb/protocol/protocol_util.c).
+ * Normalises an address, and returns its family's number of bits; 0 if it is invalid. An IPv6 address may stand in
+ * brackets, and ::ffff:192.0.2.1 is an IPv4 address (ip_from_string() in ctdb/protocol/protocol_util.c).
  */
 static unsigned int address_read(const char *text, size_t len, char usual[INET6_ADDRSTRLEN])
 {
@@ -60,7 +60,7 @@ void migrate_parse_nodes(struct migrate_config *c, const char *file, char *text)
 	}
 }
 
-/* IP/BITS; returns the bits, 0: it is no such text */
+/* Parses IP/BITS. Returns the bits, or 0 if the text has another form. */
 static unsigned int prefix_read(const char *text, char ip[INET6_ADDRSTRLEN])
 {
 	const char *slash = strchr(text, '/');
@@ -75,7 +75,8 @@ static unsigned int prefix_read(const char *text, char ip[INET6_ADDRSTRLEN])
 		   : 0;
 }
 
-/* ctdbd 4.25 takes such names; IPaddr2's monitor compares nic with the interface's own (ip_served()) */
+/* ctdbd 4.25 accepts an interface's alternative names, but IPaddr2's monitor compares nic with the interface's own
+ * (ip_served()) */
 static bool is_altname(const char *nic)
 {
 	char name[IF_NAMESIZE];
@@ -85,7 +86,7 @@ static bool is_altname(const char *nic)
 		strcmp(name, nic) != 0);
 }
 
-/* IP/BITS INTERFACE[,INTERFACE...] */
+/* Parses IP/BITS INTERFACE[,INTERFACE...] */
 static void address_parse(struct migrate_config *c, const char *file, unsigned int line, char *p)
 {
 	char ip[INET6_ADDRSTRLEN], *save = NULL, *prefix = strtok_r(p, " \t", &save),

@@ -48,7 +48,7 @@ static bool has_ref(const xmlNode *list, const char *id)
 	return false;
 }
 
-/* A tag or a resource set */
+/* Copies a tag or a resource set */
 static void list_copy(const struct places *p, xmlNode *parent, const xmlNode *list,
 		      const char *name)
 {

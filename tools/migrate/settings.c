@@ -8,7 +8,7 @@
 #include "migrate.h"
 #include "tools/common/text_list.h"
 
-#define SET "CTDB_SET_" /* and a tunable's name: how it was set before there was ctdb.tunables */
+#define SET "CTDB_SET_" /* prefix of a tunable's variable, from before ctdb.tunables */
 
 static const struct migrate_row rows[] = {
 #define SETTING(kind, name, place, use, text)                                                      \
@@ -35,7 +35,7 @@ const struct migrate_row *migrate_row(enum migrate_kind kind, const char *name)
 
 void *migrate_grow(void *p, size_t n, size_t size)
 {
-	/* doubled at each power of two */
+	/* The capacity doubles at each power of two */
 	if ((n & (n - 1)) != 0)
 		return p;
 	p = reallocarray(p, n != 0 ? 2 * n : 1, size);

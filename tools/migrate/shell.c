@@ -54,7 +54,7 @@ static const struct migrate_item *variable_find(struct shell *s, const char *nam
 	return number > 0 ? &s->c->item[number - 1] : NULL;
 }
 
-/* What begins with $ or ` */
+/* Expands a word that begins with $ or ` */
 static void expand(struct shell *s, FILE *to)
 {
 	bool has_brace = s->p[0] == '$' && s->p[1] == '{';
@@ -92,7 +92,7 @@ static void expand(struct shell *s, FILE *to)
 	}
 }
 
-/* Up to the end of a quote; false: it has none */
+/* Reads up to the closing quote. False: there is none. */
 static bool quoted_read(struct shell *s, FILE *to)
 {
 	char quote = *s->p++;
@@ -119,7 +119,7 @@ static bool quoted_read(struct shell *s, FILE *to)
 	return true;
 }
 
-/* The value behind '='; NULL: a quote has no end. The caller's to free() */
+/* Reads the value after '=', which the caller frees. NULL: a quote is not closed. */
 static char *word_read(struct shell *s)
 {
 	char *text = NULL;
@@ -165,7 +165,7 @@ static void other_line(struct shell *s)
 	s->p += len;
 }
 
-/* NAME=VALUE; false: a problem, behind which nothing is read */
+/* Parses NAME=VALUE. False: there is a problem, and nothing after it is read. */
 static bool assignment_parse(struct shell *s, size_t len)
 {
 	unsigned int line = s->line;

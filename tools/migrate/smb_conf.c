@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * smb_conf.c: cotdb migrate --smb-conf: makes the settings last that ocf:heartbeat:CTDB puts into smb.conf.
+ * smb_conf.c: cotdb migrate --smb-conf: preserves the settings that ocf:heartbeat:CTDB puts into smb.conf.
  *
  * With ctdb_manages_samba the agent's start deletes some settings from [global] and writes its own behind that line
  * (init_smb_conf()); its stop deletes those, too. Without them Samba would map ids in another database, and users
@@ -11,7 +11,7 @@
  * agent, and whatever overrides the agent's lines overrides them, too: Samba's configuration stays what it is. Every
  * effective setting is compared before the file is changed.
  *
- * "ctdbd socket" is left out: ctdbd listens where Samba was built to look, whatever the agent is told.
+ * "ctdbd socket" is left out: ctdbd listens where Samba was built to look, whatever the agent's parameters say.
  */
 #include "config.h"
 #include "old.h"
@@ -145,7 +145,7 @@ static const char *overridden(const struct file *f, const char *line)
 	return NULL;
 }
 
-/* 0, or the exit code */
+/* Returns 0, or the exit code */
 static int globals_check(const struct file *f)
 {
 	unsigned int number = 1;
@@ -168,8 +168,8 @@ static int globals_check(const struct file *f)
 
 /* ---- writing ---- */
 
-/* The caller's to free(); NULL: a value is none for a line of smb.conf. Only the first section names modules: a later
- * one would override those of an earlier [global]. */
+/* Returns the section's text, which the caller frees; NULL if a value cannot stand in a line of smb.conf. Only the
+ * first section names modules: a later one would override those of an earlier [global]. */
 static char *section_make(const struct file *f, bool is_first)
 {
 	char *text = NULL;
@@ -229,7 +229,7 @@ static char *text_make(const struct file *f, const char *first, const char *late
 
 /* ---- comparing ---- */
 
-/* As the agent's stop leaves it (cleanup_smb_conf()); the caller's to free() */
+/* The file as the agent's stop leaves it (cleanup_smb_conf()); the caller's to free() */
 static char *without_agent(const char *text)
 {
 	char *rest = text_copy(text), *to = rest;
@@ -258,7 +258,7 @@ static bool globals_have_modules(const char *text)
 	return false;
 }
 
-/* As the agent's start would make the file (init_smb_conf()); the caller's to free() */
+/* The file as the agent's start would make it (init_smb_conf()); the caller's to free() */
 static char *with_agent(const struct file *f)
 {
 	const bool has_modules = globals_have_modules(f->text);
@@ -308,7 +308,7 @@ static void difference_refuse(const struct samba_difference *d, void *arg)
 	free(after);
 }
 
-/* testparm cannot show their effect, so the same ones have to be read in the same order */
+/* testparm cannot show the effect of these includes, so the same ones have to be read in the same order */
 static void includes_compare(struct comparison *c, const char *log_before, const char *log_after)
 {
 	struct samba_line before = { .rest = log_before, .section = "global" };
@@ -324,7 +324,7 @@ static void includes_compare(struct comparison *c, const char *log_before, const
 }
 
 /* Whether Samba will make the same of that text, after the agent's stop, as it makes of the file with the agent's
- * lines. 0, or the exit code */
+ * lines. Returns 0, or the exit code */
 static int text_compare(const struct file *f, const char *text)
 {
 	const bool is_started = strstr(f->text, BEGIN) != NULL;
@@ -353,7 +353,7 @@ static int text_compare(const struct file *f, const char *text)
 
 /* ---- replacing ---- */
 
-/* smbd may read the file at any time, so it is replaced as a whole. 0 or -errno */
+/* smbd may read the file at any time, so it is replaced as a whole. Returns 0 or -errno */
 static int file_replace(const struct file *f, const char *text)
 {
 	char *path = realpath(f->path, NULL), *temporary;
@@ -379,7 +379,7 @@ static int file_replace(const struct file *f, const char *text)
 	return rc;
 }
 
-/* 0, or the exit code */
+/* Returns 0, or the exit code */
 static int text_keep(const struct file *f, const char *text, bool *is_changed)
 {
 	int rc, code = text_compare(f, text);
@@ -394,7 +394,7 @@ static int text_keep(const struct file *f, const char *text, bool *is_changed)
 	return 0;
 }
 
-/* 0, or the exit code */
+/* Returns 0, or the exit code */
 static int file_keep(struct file *f, bool *is_changed)
 {
 	char *first = section_make(f, true), *later = section_make(f, false), *text = NULL;
@@ -422,7 +422,7 @@ static int file_keep(struct file *f, bool *is_changed)
 	return code;
 }
 
-/* The script asks each node for it before it stops anything. Returns the exit code. */
+/* The script asks each node for this attribute before it stops anything. Returns the exit code. */
 static int attribute_set(const struct file *f)
 {
 	const char *const argv[] = { "attrd_updater", "--name", MIGRATE_KEPT,

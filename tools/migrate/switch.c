@@ -108,7 +108,7 @@ struct script {
 
 /* ---- words ---- */
 
-/* A blank and one word of a command, whatever is in the text */
+/* Prints a blank, and then any text as one word of a command */
 static void word(struct script *s, const char *text)
 {
 	char *quoted = migrate_quote(text);
@@ -121,7 +121,7 @@ static void word(struct script *s, const char *text)
 	free(quoted);
 }
 
-/* One that stands in XPath, in an expression or in a list of the shell */
+/* Prints a name that stands in XPath, in an expression or in a list of the shell */
 static void name(struct script *s, const char *id)
 {
 	if (!migrate_is_name(id))
@@ -152,7 +152,7 @@ static void samba_names(struct script *s, const char *command)
 	fputs(has_any ? "\n" : "", s->out);
 }
 
-/* Without blanks between elements, so that libxml2 indents them */
+/* Removes the blanks between elements, so that libxml2 indents them */
 static void blanks_remove(xmlNode *parent)
 {
 	for (xmlNode *n = parent->children, *next; n != NULL; n = next) {
@@ -216,7 +216,7 @@ static void head_write(struct script *s)
 	fputs("set -eu\n\n", s->out);
 }
 
-/* One that is offline cannot be asked, so smbd is banned from it until the admin has seen to its smb.conf */
+/* A node that is offline cannot be asked, so smbd is banned from it until the admin has seen to its smb.conf */
 static void smb_conf_ask(struct script *s)
 {
 	const struct cib *cib = s->old->cib;
@@ -335,7 +335,7 @@ static void others_stop(struct script *s)
 	      s->out);
 }
 
-/* The agent's default is /var/ctdb where only that folder is there */
+/* The agent's default is /var/ctdb where only that directory is there */
 static void dbdir_set(struct script *s)
 {
 	const char *directory = migrate_old_param(s->old, "ctdb_dbdir", NULL);
@@ -349,7 +349,7 @@ static void dbdir_set(struct script *s)
 	fputs(")\n", s->out);
 }
 
-/* What cotdb has is from before a way back, and older */
+/* If cotdb has databases, they are from before a return to ctdbd, and so older than ctdbd's */
 static void databases_write(struct script *s)
 {
 	migrate_comment(
@@ -407,7 +407,7 @@ static void stops_remove(xmlNode *parent)
 	}
 }
 
-/* A clone of a group, or a group, with its daemons not stopped; its other members stay as they were */
+/* Copies a clone of a group, or a group, with its daemons not stopped; its other members stay as they were */
 static xmlNode *group_copy(const struct migrate_old *old, xmlNode *list, const xmlNode *outer)
 {
 	xmlNode *copy = migrate_copy_to(list, outer, true);
@@ -447,7 +447,7 @@ static void originals_write(struct script *s)
 	}
 }
 
-/* is_on: as they were; otherwise ctdbd does not start Samba */
+/* is_on: the parameters get their old values; otherwise ctdbd does not start Samba */
 static void manages_set(struct script *s, bool is_on)
 {
 	const struct {

@@ -127,7 +127,7 @@ static void pairs_within(xmlNode *pairs, const xmlNode *constraint, const struct
 	}
 }
 
-/* Of a sequential set one end is enough; an order takes that short cut only if the set says that it is */
+/* For a sequential set, one end is enough. An order takes that short cut only if the set is explicitly sequential. */
 static void pairs_between(xmlNode *pairs, const xmlNode *constraint, const struct set *needed,
 			  const struct set *dependent)
 {
@@ -293,7 +293,7 @@ static struct migrate_served *served_of(struct migrate_old *old, const char *id,
 	return &old->served[old->serveds++];
 }
 
-/* Notes an address that the pair ties to a clone, which is on that side. Whether the pair is still needed. */
+/* Notes an address that the pair ties to a clone, which is on that side. Returns whether the pair is still needed. */
 static bool address_note(struct migrate_old *old, const xmlNode *pair, enum side side)
 {
 	bool is_order = form_of(pair) == &order, is_pure;
@@ -434,7 +434,7 @@ static void constraint_carry(struct migrate_old *old, const xmlNode *constraint,
 	xmlFreeNode(pairs);
 }
 
-/* An order and a colocation, as a group has them between its members */
+/* Adds an order and a colocation, as a group has them between its members */
 static void need_add(struct migrate_old *old, const char *needed, const char *dependent)
 {
 	for (const struct form *f = &order; f != NULL; f = f == &order ? &colocation : NULL) {
@@ -464,7 +464,7 @@ void migrate_ties(struct migrate_old *old, const struct migrate_spec *spec)
 		migrate_gone_add(old, n);
 		constraint_carry(old, n, true);
 	}
-	/* Whether an address keeps a pair depends on all its others. A problem is not told twice. */
+	/* Whether an address keeps a pair depends on all its other pairs. A problem is not reported twice. */
 	FOR_EACH_CHILD (n, old->c->problems == problems ? constraints : NULL, NULL)
 		if (form_of(n) != NULL && migrate_is_gone(old, n))
 			constraint_carry(old, n, false);

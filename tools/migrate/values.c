@@ -12,7 +12,8 @@
 #define PORT_SMB     445
 #define PORT_NETBIOS 139
 
-/* As C writes a number, so also octal or hexadecimal, and cut to 32 bits: tunable_option() in ctdb/common/tunable.c */
+/* The number is in C's syntax, so it may be octal or hexadecimal, and is cut to 32 bits: tunable_option() in
+ * ctdb/common/tunable.c */
 bool migrate_tunable(const struct migrate_item *i, uint32_t *value)
 {
 	char *end;
@@ -35,7 +36,8 @@ bool migrate_is_true(const struct migrate_item *i)
 
 /*
  * "!HELPER ARGUMENTS" with one space between its words; ctdbd splits at spaces and tabs, and knows no quotes
- * (cluster_mutex_helper_args() in ctdb/server/ctdb_cluster_mutex.c). Of the helper for a plain file, only that file.
+ * (cluster_mutex_helper_args() in ctdb/server/ctdb_cluster_mutex.c). For the helper that locks a plain file, the result
+ * is only that file.
  */
 static char *helper_read(const char *value)
 {
@@ -90,7 +92,7 @@ static const char *level_read(const struct migrate_item *i)
 	bool is_number = isdigit((unsigned char)*i->value);
 	unsigned long number = strtoul(i->value, NULL, 10);
 
-	/* The variable is of the time before ctdb.conf; up to 4.5 the levels were 0 to 4, and had more names */
+	/* The variable predates ctdb.conf; up to 4.5 the levels were 0 to 4, and had more names */
 	if (is_number && number < n && i->row->kind == MIGRATE_VARIABLE)
 		return levels[number].name;
 	if (strcasecmp(i->value, "EMERG") == 0 || strcasecmp(i->value, "ALERT") == 0 ||
@@ -132,7 +134,7 @@ char *migrate_log_file(struct migrate_config *c, const struct migrate_item *i)
 	return file;
 }
 
-/* A port, or a transport as in smb.conf: tcp, nbt, tcp:PORT or nbt:PORT. 0: none that TCP has */
+/* A port, or a transport as in smb.conf: tcp, nbt, tcp:PORT or nbt:PORT. Returns 0 if it is not a TCP port. */
 static unsigned long port_read(const char *word)
 {
 	unsigned long port;

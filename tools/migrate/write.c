@@ -92,7 +92,8 @@ static void end_write(struct migrate_writer *w)
 	migrate_comment(w, "    cotdb migrate --databases DIR");
 	migrate_comment(w, is_crm ? "    crm resource start c_smbd"
 				  : "    pcs resource enable c_smbd");
-	/* In one line, for doc/migration.md to run it. What needs others is deleted before them, or it would start. */
+	/* This is one line, so that doc/migration.md can run it. A resource is deleted before those that it needs, or
+	 * it would start. */
 	migrate_comment(
 	    w, "To delete all these resources again, when c_smbd and c_cotdb are stopped:");
 	fputc('#', w->out);
@@ -108,7 +109,7 @@ static void end_write(struct migrate_writer *w)
 
 typedef char *meaning(struct migrate_config *c, const struct migrate_item *i);
 
-/* A parameter, if the setting with this use needs one; returns whether it does */
+/* Adds a parameter, if the setting with this use needs one; returns whether it does */
 static bool setting_param(struct migrate_writer *w, struct layout_object *p, const char *name,
 			  enum migrate_use use, meaning *value_of)
 {
@@ -243,13 +244,13 @@ static void smbd_write(struct migrate_writer *w)
 
 /* ---- nmbd ---- */
 
-/* Debian's name for it, or everybody else's, as ctdb's own detect_init_style() tells them apart */
+/* The name of nmbd's service on Debian or elsewhere, as ctdb's own detect_init_style() tells them apart */
 static const char *nmbd_service(void)
 {
 	return access("/sbin/start-stop-daemon", X_OK) == 0 ? "nmbd" : "nmb";
 }
 
-/* Samba has had a script for it from 4.13 on; before, the name of a service decided */
+/* Samba has had a script for nmbd from 4.13 on; before, the name of a service decided */
 bool migrate_has_nmbd(const struct migrate_writer *w)
 {
 	const struct migrate_item *service = migrate_find(w->c, MIGRATE_NMBD_SERVICE);

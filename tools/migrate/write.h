@@ -31,10 +31,10 @@ void migrate_writer_free(struct migrate_writer *w);
 /* Parts of a script (write.c): comments on what has no resource; the resources and their constraints */
 void migrate_write_settings(struct migrate_writer *w);
 void migrate_write_resources(struct migrate_writer *w);
-/* Whether there is one for nmbd among them */
+/* Whether the resources include one for nmbd */
 bool migrate_has_nmbd(const struct migrate_writer *w);
 
-/* What an admin would not see as it is, and XML does not take */
+/* Whether the text has characters that an admin cannot see and that XML does not accept */
 bool migrate_has_odd_characters(const char *text);
 
 /* Adds NAME=VALUE of a setting, or a problem if no command can take it. i NULL: the value is cotdb's own */
@@ -44,10 +44,10 @@ void migrate_param(struct migrate_writer *w, struct layout_object *p, const stru
 /* Writes the objects, and leaves the plan empty */
 void migrate_write_plan(struct migrate_writer *w, struct layout_plan *plan);
 
-/* Lines of a comment; they are never parts of a command */
+/* Prints the lines of a comment. They never become part of a command. */
 void migrate_comment(struct migrate_writer *w, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-/* Each setting with this place, and what becomes of it */
+/* Prints each setting with this place, and what becomes of it */
 void migrate_explain(struct migrate_writer *w, enum migrate_place place);
 
 #endif

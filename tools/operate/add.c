@@ -56,7 +56,7 @@ static const struct cib_primitive *resource_of(const struct cib *cib,
 	return NULL;
 }
 
-/* Leaves those that are new in the list */
+/* Leaves only the new addresses in the list */
 static int addresses_check(struct operation *o, struct service_addresses *all)
 {
 	const char *given = o->t->option[TOOL_OPTION_interface];

@@ -28,7 +28,7 @@ static bool servers_are_known(struct operation *o, const void *end_ms, struct ve
 	return true;
 }
 
-/* Ends with a new look, as the cluster may have changed during the wait */
+/* Reads the cluster's state again at the end, since it may have changed during the wait */
 static int servers_await(struct operation *o)
 {
 	uint64_t half_ms = o->t->timeout_ms / 2;
@@ -134,7 +134,7 @@ static int moves_prepare(const struct spread *s, struct hold *h)
 	return code;
 }
 
-/* The spread lends from the look, so it is of no use after a wait */
+/* The spread borrows from the cluster's state, so it is invalid after a wait */
 static int moves_run(struct operation *o, const struct spread *s)
 {
 	static const char failure[] = "the addresses are not balanced";

@@ -39,7 +39,7 @@ bool channel_goes_to(const struct samba_channel *channel, const char *address)
 	return service_address_is(&server, address);
 }
 
-/* NULL: it is not listed, and either may_add is false or there are too many */
+/* Finds or adds the client. NULL: it is not listed, and either may_add is false or there are too many */
 static struct smb_client *client_of(struct census *c, const struct samba_process *p, bool may_add)
 {
 	struct smb_client *client;

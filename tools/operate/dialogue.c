@@ -11,7 +11,7 @@
 #include "lib/text.h"
 #include "tools/common/progress.h"
 
-#define PAUSE_MS      400U /* between two looks */
+#define PAUSE_MS      400U /* between two polls */
 #define PAUSE_MOST_MS 4000U
 #define LONG_MS	      10000U /* a wait this long gets a line of its own */
 
@@ -98,7 +98,7 @@ bool is_settled(struct operation *o, const void *unused, struct verdict *v)
 	return is_idle(&o->state, NULL, v);
 }
 
-/* A look runs the scheduler, which takes longer with many resources. Most of the processor is left to Pacemaker. */
+/* Each poll runs the scheduler, which takes longer with many resources. Most of the processor is left to Pacemaker. */
 static uint64_t pause_ms(uint64_t read_ms)
 {
 	uint64_t ms = 4 * read_ms;

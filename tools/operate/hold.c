@@ -27,7 +27,7 @@
 /* The ban of release 0.4's verify, which has its end only in its rule */
 #define OLD_PREFIX "cotdb-verify-"
 
-#define SPARE_S	   60 /* beyond --timeout: for the last look, and for clocks that differ */
+#define SPARE_S	   60 /* beyond --timeout: for the last poll, and for clocks that differ */
 #define END_FORMAT "%Y-%m-%d %H:%M:%SZ"
 #define RETRY_MS   1000U
 
@@ -160,7 +160,8 @@ bool hold_is_free(const struct cib *cib, struct verdict *v)
 	return true;
 }
 
-/* Its own constraints, and those of the look's other holds, which have expired; the caller's to free() */
+/* An XPath for this hold's constraints, and for those of the other holds in the CIB, which have expired; the caller's
+ * to free() */
 static char *xpath_of(const struct operation *o, const struct hold *h)
 {
 	char *xpath = text_format("//constraints/rsc_location[starts-with(@id, '%s')]", h->id);
@@ -177,7 +178,8 @@ static char *xpath_of(const struct operation *o, const struct hold *h)
 	return xpath;
 }
 
-/* It keeps no directory and no output of the command: Pacemaker kills what keeps a filesystem from being unmounted */
+/* The guard keeps no directory and no output of the command: Pacemaker kills what keeps a filesystem from being
+ * unmounted */
 static int guard_run(const struct operation *o, const struct hold *h, int release)
 {
 	uint64_t end_ms = monotonic_ms() + h->lifetime_ms;

@@ -31,7 +31,7 @@ struct forecast {
 	xmlHashTable *actions; /* by operation, resource and node */
 };
 
-/* The cluster at one moment. The next look ends all that this one has lent. */
+/* The cluster at one moment. The next cluster_state_read() invalidates everything borrowed from it. */
 struct cluster_state {
 	struct cib *cib;
 	bool *is_address; /* by primitive: it moves with smbd */
@@ -49,7 +49,7 @@ struct operation {
 #define FOR_EACH_PRIMITIVE(p, c)                                                                   \
 	for (const struct cib_primitive *p = (c)->primitives;                                      \
 	     p < (c)->primitives + (c)->n_primitives; p++)
-/* Of corosync: a remote node runs neither cotdb nor smbd */
+/* Only corosync's nodes: a remote node runs neither cotdb nor smbd */
 #define FOR_EACH_MEMBER_NODE(n, c)                                                                 \
 	for (const struct cib_node *n = (c)->nodes; n < (c)->nodes + (c)->n_nodes; n++)            \
 		if (cib_node_id(n) != 0 && n->name != NULL)
@@ -77,7 +77,7 @@ static inline bool list_has(json *list, const char *text)
 	return false;
 }
 
-/* element NULL: any */
+/* If element is NULL, any element matches */
 static inline xmlNode *child_named(const xmlNode *parent, const char *element, const char *id)
 {
 	FOR_EACH_CHILD (n, parent, element)
@@ -86,7 +86,7 @@ static inline xmlNode *child_named(const xmlNode *parent, const char *element, c
 	return NULL;
 }
 
-/* The id of its clone or group, or its own */
+/* The id of the primitive's clone or group, or else its own */
 static inline const char *outermost(const struct cib_primitive *p)
 {
 	return attr_of(p->xml, "id");
@@ -128,7 +128,7 @@ struct verdict {
 /* Both return false */
 bool not_yet(struct verdict *v, const char *format, ...) __attribute__((format(printf, 2, 3)));
 bool never(struct verdict *v, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* Looks until the goal is reached, for --timeout at most. failure: how the error begins. */
+/* Polls until the goal is reached, for --timeout at most. failure: how the error begins. */
 int await(struct operation *o,
 	  bool (*goal)(struct operation *o, const void *arg, struct verdict *v), const void *arg,
 	  const char *failure);
@@ -137,33 +137,33 @@ bool is_settled(struct operation *o, const void *unused, struct verdict *v);
 
 /* ---- pacemaker.c: its programs. False: why says what went wrong ---- */
 
-/* For one question to Pacemaker or to the daemons */
+/* The timeout for one question to Pacemaker or to the daemons */
 unsigned int answer_ms(const struct operation *o);
 bool pacemaker_read(const struct operation *o, struct cib **cib, char why[WHY_SIZE]);
 /* Merges attributes and children into the element that matches; fails if none does */
 bool pacemaker_modify(const struct operation *o, const char *xpath, xmlNode *change,
 		      char why[WHY_SIZE]);
-/* Adds the children of a <constraints>, unless the configuration has changed since the look */
+/* Adds the children of a <constraints>, unless the configuration has changed since o->state was read */
 bool pacemaker_constrain(const struct operation *o, xmlNode *constraints, char why[WHY_SIZE]);
 /* Succeeds also if nothing matches */
 bool pacemaker_delete(const struct operation *o, const char *xpath, char why[WHY_SIZE]);
-/* Applies, in one transaction, what differs between the look's CIB and this one */
+/* Applies, in one transaction, what differs between the CIB of o->state and this one */
 bool pacemaker_change(const struct operation *o, xmlDoc *after, char why[WHY_SIZE]);
-/* The caller's to free() */
+/* The caller frees the result. */
 char *xml_text(xmlNode *n);
 
 /* ---- cluster_state.c ---- */
 
 bool cluster_state_read(struct operation *o, char why[WHY_SIZE]);
-/* The same for a command that is about to change something: waits until Pacemaker is idle, and refuses to work beside
- * another command */
+/* Reads the state for a command that is about to change something: waits until Pacemaker is idle, and refuses to work
+ * beside another command */
 int cluster_state_await_idle(struct operation *o);
 void cluster_state_end(struct cluster_state *state);
-/* Asks the daemons, once for each look */
+/* Asks the daemons, at most once after each cluster_state_read() */
 const struct picture *cluster_state_picture(struct operation *o);
 /* A member node in that picture */
 const struct node *cluster_state_node(struct operation *o, const struct cib_node *n);
-/* For a command that asks the other nodes' daemons, which it does through this node's */
+/* Fails unless this node's daemon answers. A command needs it to ask the other nodes' daemons. */
 int engine_require(const struct operation *o);
 /* The configuration's version */
 long cluster_state_epoch(const struct cluster_state *state);
@@ -174,7 +174,7 @@ xmlNode *section_of(xmlDoc *doc, const char *name);
 const struct cib_primitive *primitive_named(const struct cib *cib, const char *id);
 const struct cib_node *node_running(const struct cib *cib, const struct cib_primitive *p);
 bool runs_smbd(const struct cib *cib, const struct cib_node *n);
-/* Of clients to that address; UINT64_MAX: not known */
+/* Number of client connections to that address; UINT64_MAX: not known */
 uint64_t connections_of(struct operation *o, const struct cib_primitive *p);
 /* Whether Pacemaker neither runs nor plans a start or stop of a service or an address on the node (NULL: on any) */
 bool is_idle(const struct cluster_state *state, const struct cib_node *node, struct verdict *v);
@@ -188,9 +188,9 @@ xmlNode *forecast_action(const struct forecast *f, const char *operation, const 
 bool forecast_has(const struct forecast *f, const char *operation, const char *id,
 		  const char *node);
 bool will_run(const struct forecast *f, const struct cib_primitive *p, const struct cib_node *n);
-/* On that node; NULL: on any */
+/* Whether smbd will run on that node; NULL: on any node */
 bool will_run_smbd(const struct cib *cib, const struct forecast *f, const struct cib_node *n);
-/* Whether it stops on some node, where Pacemaker would not stop it anyway */
+/* Whether the resource stops on some node, where Pacemaker would not stop it anyway */
 bool will_stop(const struct cluster_state *state, const struct forecast *f,
 	       const struct cib_primitive *p);
 
@@ -240,7 +240,7 @@ int update_plan(struct operation *o);
 /* Whether the plan restarts all nodes together, which update_run() does */
 bool update_is_together(const struct operation *o);
 int update_run(struct operation *o);
-/* Whether that leaves nothing to restart on this node */
+/* Whether the joint restart leaves nothing to restart on this node */
 bool update_covers(struct operation *o, const struct cib_node *n);
 /* Before one node is stopped: fails if Samba no longer allows that, or is not the planned one */
 int update_check(struct operation *o);
@@ -256,7 +256,7 @@ bool all_can_start(struct operation *o, bool with_cotdb, struct verdict *v);
 
 /* Whether Pacemaker would stop all, and only then start all. Sets the plan's "resource", "parameter" and "also_stops". */
 bool together_judge(struct operation *o, bool with_cotdb, json *plan, struct verdict *v);
-/* Requests the restart that has been judged on this look, unless the configuration has changed since */
+/* Requests the restart that has been judged on the current o->state, unless the configuration has changed since */
 int together_begin(struct operation *o, json *plan);
 
 /* ---- hold.c: location constraints that last no longer than the command ---- */
@@ -275,40 +275,41 @@ struct hold {
 void hold_init(const struct operation *o, struct hold *h, unsigned int n_waits);
 /* node NULL: all nodes */
 void hold_add(struct hold *h, const char *resource, const char *node, const char *score);
-/* The look's CIB with the constraints, which the caller frees */
+/* A copy of the current CIB with the hold's constraints, which the caller frees */
 xmlDoc *hold_trial(const struct operation *o, const struct hold *h);
-/* What they would do */
+/* Forecasts the effect of the hold's constraints */
 bool hold_forecast(const struct operation *o, const struct hold *h, struct forecast *f,
 		   char why[WHY_SIZE]);
-/* What they would do in the end, also by way of smbd's node attribute. The caller frees *e, also after a failure. */
+/* Finds the constraints' final effects, also by way of smbd's node attribute. The caller frees *e, also after a
+ * failure. */
 int hold_effects(const struct operation *o, const struct hold *h, struct failover_effects *e);
 /* Takes back the constraint that was added last, before hold_begin() */
 void hold_drop_last(struct hold *h);
-/* Puts them into the cluster; fails if the look has another hold, or the configuration has changed since */
+/* Puts the constraints into the cluster; fails if o->state has another hold, or the configuration has changed since */
 int hold_begin(struct operation *o, struct hold *h);
 /* Removes the first constraint from the cluster ahead of the others */
 int hold_lift_first(struct operation *o, const struct hold *h);
-/* Always called. code: of the work meanwhile, which it returns unless the constraints cannot be removed */
+/* Must always be called. Returns code, the result of the work in between, unless the constraints cannot be removed. */
 int hold_end(struct operation *o, struct hold *h, int code);
 /* Whether no other command has a constraint that has yet to expire */
 bool hold_is_free(const struct cib *cib, struct verdict *v);
 
 /* ---- restart_moves.c: the addresses in a rolling restart, whose plan is the report's "nodes" ---- */
 
-/* Prints how often they will move, and whom the plan will hurt. */
+/* Prints how often the addresses will move, and whom the plan will hurt. */
 void moves_announce(struct operation *o);
 /* Adds to the ban of a node the constraints that say where its addresses go. */
 int moves_steer(struct operation *o, const struct cib_node *n, struct hold *h);
-/* Updates the report's "addresses" from the look, and adds what has changed to its "moves". */
+/* Updates the report's "addresses" from o->state, and adds what has changed to its "moves". */
 void moves_note(struct operation *o);
 /* Waits for Pacemaker, and prints where the addresses have ended up. */
 int moves_conclude(struct operation *o);
 
 /* ---- remove.c, also for add.c. steps: a list of objects, each with a "resource" ---- */
 
-/* By an attribute, not by a set */
+/* Whether the element names the resource in an attribute. Sets do not count. */
 bool refers_to(const xmlNode *constraint, const char *id);
-/* With all that refers to them */
+/* Deletes the resources, and everything that refers to them */
 bool resources_delete(const struct operation *o, json *steps, char why[WHY_SIZE]);
 /* Names what else the forecast stops, also as the report's "also_stops"; fails if that is a service */
 int others_report(struct operation *o, const struct forecast *f, json *steps);

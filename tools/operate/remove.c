@@ -299,7 +299,7 @@ static void constraints_report(struct operation *o, xmlDoc *after)
 	const xmlNode *left = child_of(section_of(after, "constraints"), NULL);
 	char *names;
 
-	/* Those that are left have kept their order */
+	/* The remaining constraints have kept their order */
 	FOR_EACH_CHILD (n, section_of(o->state.cib->doc, "constraints"), NULL) {
 		if (left != NULL && is_same(attr_of(left, "id"), attr_of(n, "id")))
 			left = next_of(left->next, NULL);
@@ -352,7 +352,7 @@ static bool hold_is_harmless(struct operation *o, const struct hold *h, json *st
 
 /* ---- the change ---- */
 
-/* Also by its history, which Pacemaker keeps for a deleted resource until that has stopped */
+/* Also checks the history, which Pacemaker keeps for a deleted resource until that has stopped */
 static bool have_stopped(struct operation *o, const void *unused, struct verdict *v)
 {
 	FOR_EACH_IN (step, field(o->report, "addresses")) {

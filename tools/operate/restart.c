@@ -155,7 +155,8 @@ static bool is_milder(const struct failover_effects *after, const struct failove
 	return after->n < before->n;
 }
 
-/* Adds a constraint for each that can stay where it is. *e: what is left of the effects, which the caller frees */
+/* Adds a constraint for each resource that can stay where it is. *e: what is left of the effects, which the caller
+ * frees */
 static int others_pin(const struct operation *o, struct hold *h, struct failover_effects *e)
 {
 	int code = hold_effects(o, h, e);

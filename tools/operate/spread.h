@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* spread.h: where the service addresses are, and where they should go. A spread borrows from the look. */
+/* spread.h: where the service addresses are, and where they should go. A spread borrows from the cluster's state. */
 #ifndef COTDB_SPREAD_H
 #define COTDB_SPREAD_H
 
@@ -12,7 +12,7 @@ struct unit {
 	size_t n_addresses;
 	uint64_t connections;
 	size_t from, to; /* nodes of the CIB; the same until it is planned to move */
-	size_t accepted; /* to, as far as the scheduler has agreed */
+	size_t accepted; /* the last `to` that the scheduler has agreed to */
 };
 
 struct spread {
@@ -40,7 +40,7 @@ void spread_read(struct operation *o, struct spread *s,
 		 bool (*is_server)(struct operation *o, const struct cib_node *n));
 void spread_end(struct spread *s);
 bool spread_is_even(const struct spread *s);
-/* Plans the moves that even it out. */
+/* Plans the moves that make the spread even. */
 int spread_plan(struct spread *s);
 /* Plans only the moves off a node that the hold bans. They avoid the nodes that are named in pending, if they can. */
 int spread_vacate(struct spread *s, const struct cib_node *n, const struct hold *ban,

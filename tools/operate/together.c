@@ -50,14 +50,14 @@ static xmlNode *child_add(xmlNode *parent, const char *element, const char *suff
 	return child;
 }
 
-/* Matches while the configuration is the look's; the caller's to free() */
+/* An XPath that matches only while the configuration is unchanged; the caller's to free() */
 static char *xpath_of(const struct cluster_state *state, const struct cib_primitive *p)
 {
 	return text_format("/cib[@epoch=%ld]/configuration/resources//primitive[@id='%s']",
 			   cluster_state_epoch(state), p->id);
 }
 
-/* Sets the stamp or its substitute in a copy of the look's CIB, and returns that <nvpair>; NULL: p is not found */
+/* Sets the stamp or its substitute in a copy of the current CIB, and returns that <nvpair>; NULL: p is not found */
 static xmlNode *parameter_set(const struct cluster_state *state, xmlDoc *copy,
 			      const struct cib_primitive *p, const char *name)
 {

@@ -18,7 +18,7 @@
 #include "lib/smbd/claim.h"
 #include "tools/common/run.h"
 
-/* Each also covers the updates that those before it can make */
+/* Each way also covers the updates that the earlier ways can make */
 enum way { WAY_NODE_BY_NODE, WAY_TOGETHER, WAY_NEW_RELEASE };
 static const char *const way_names[] = { "node-by-node", "together", "new-release" };
 
@@ -175,7 +175,7 @@ bool all_may_restart(struct operation *o, const void *unused, struct verdict *v)
 		if (!may_start_smbd(o, n))
 			continue;
 		are_ready = are_ready && has_reported(o, n, v);
-		/* As when it has rebooted after the installation */
+		/* This happens if the node has rebooted after the installation */
 		if (node->readiness == UNREADY_FINAL && !has_smbd(o, n) &&
 		    difference_of(o, node) != WAY_NODE_BY_NODE)
 			return never(

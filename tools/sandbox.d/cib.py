@@ -23,7 +23,7 @@ def add_pairs(parent: Element, tag: str, pairs: dict[str, str]) -> None:
 
 
 def add_parts(resource: Element, words: list[str]) -> None:
-    """What follows params, meta and op."""
+    """Adds the words that follow params, meta and op."""
     starts = [i for i, word in enumerate(words) if word in (*SETS, "op")]
     for part in (words[begin:end] for begin, end in zip(starts, [*starts[1:], len(words)])):
         pairs = dict(word.split("=", 1) for word in part if "=" in word)

@@ -10,7 +10,7 @@ from base import HERE, SELF, until
 
 
 class Client:
-    """One that copies files, is idle, or holds a file with a persistent handle, until end()."""
+    """A client that copies files, is idle, or holds a file with a persistent handle, until end()."""
 
     def __init__(self, conf: str, address: str, is_idle: bool = False, share: str = smbd.SHARE,
                  holds: bool = False) -> None:
@@ -30,14 +30,15 @@ class Client:
             self.events.append((float(when), what))
 
     def times(self, what: str, since: float = 0.0) -> list[float]:
-        """When it said something that begins so, from then on."""
+        """The times, from that moment on, at which the client printed a line with this prefix."""
         return [t for t, text in list(self.events) if t >= since and text.startswith(what)]
 
     def count(self) -> int:
         return len(self.times(self.works))
 
     def wait_works(self, since: float, seconds: float, times: int = 1) -> float:
-        """When it had done its work so many times after that moment: TimeoutError if it has not within the seconds."""
+        """Waits until the client has worked that many times after that moment, and returns when. Raises
+        TimeoutError."""
         until(lambda: len(self.times(self.works, since)) >= times or self.proc.poll() is not None, seconds,
               f"work of a client ({self.events[-1][1] if self.events else 'it says nothing'})")
         return self.times(self.works, since)[times - 1]
@@ -48,7 +49,7 @@ class Client:
         return max((b - a for a, b in zip(done, done[1:]) if b >= since), default=time.time() - since)
 
     def end(self, seconds: float = 60) -> tuple[int, int]:
-        """It compares all its files once more: how many there are, and how often one differed."""
+        """Has the client compare all its files once more. Returns their number, and how often one differed."""
         assert self.proc.stdin
         self.proc.stdin.close()
         self.proc.wait(seconds)

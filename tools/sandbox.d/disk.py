@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A disk of its own for each node's /var/lib/cotdb (`up --disk MB`): one that can be full, and be replaced. It is an
-image in the node's folder, and outlives its boots as a disk does."""
+image in the node's directory, and outlives its boots as a disk does."""
 import os
 import subprocess
 
@@ -14,7 +14,7 @@ def image(k: int) -> str:
 
 
 def attach(conf: dict, k: int, root: str) -> None:
-    """Mounts it in the root of a node that boots; a new one where there is none."""
+    """Mounts the disk in the root of a node that boots, and creates it if there is none."""
     if not conf["disk_mb"]:
         return
     if not os.path.exists(image(k)):
@@ -27,6 +27,6 @@ def attach(conf: dict, k: int, root: str) -> None:
 
 
 def replace(k: int) -> None:
-    """The node, which is off, gets a new one."""
+    """Gives a new disk to a node that is off."""
     if os.path.exists(image(k)):
         os.unlink(image(k))

@@ -32,7 +32,7 @@ def property_of(name: str) -> str:
 
 
 def primitive(name: str, params: dict[str, str], monitor: dict[str, str] | None = None) -> list[str]:
-    """With these parameters in place of its own, and these changes to its monitor."""
+    """The primitive with these parameters in place of its own, and these changes to its monitor."""
     words = statement(name)
     parts: list[list[str]] = []
     for word in words[4:]:

@@ -71,7 +71,7 @@ class GlusterFS(Filesystem):
     packages, module = "glusterfs", "glusterfs"
 
     def mount_parameters(self) -> dict[str, str]:
-        """Those of p_fs."""
+        """The parameters of p_fs."""
         found = dict(word.split("=", 1) for word in manual.block("fstype=glusterfs").split()[1:])
         return {**found, "options": "defaults"} if self.conf["has_fs_defaults"] else found
 

@@ -18,7 +18,7 @@ from collections.abc import Callable
 import smb3
 
 PLAIN, DURABLE, PERSISTENT = KINDS = "plain", "durable", "persistent"
-KEPT_S = 300            # for so long the server is asked to keep a handle; Samba does no more
+KEPT_S = 300            # how long the server is asked to keep a handle; Samba's maximum
 ANSWER_S = 60           # then the connection counts as lost
 AGAIN_S = 0.2
 ERRORS = 5              # with one request, each over a new connection
@@ -31,8 +31,8 @@ class Lost(Exception):
 class Holder:
     def __init__(self, dial: Callable[[], smb3.Connection], login: str, share: str,
                  report: Callable[[str], object] = lambda what: None) -> None:
-        """dial: makes a connection, or raises OSError. report is told "disconnected", "connected HOST", "denied STATUS"
-        (a reclaim), "reclaimed" and "error STATUS"."""
+        """dial: makes a connection, or raises OSError. report is called with "disconnected", "connected HOST", "denied
+        STATUS" (a reclaim), "reclaimed" and "error STATUS"."""
         self.dial, self.login, self.share, self.report = dial, login, share, report
         # smbd denies a reclaim until the process that had the handle has ended
         self.denied_s: float = 60
@@ -69,8 +69,8 @@ class Holder:
         return smb3.PERSISTENT * (self.kind == PERSISTENT)
 
     def open(self, name: str, sharing: int, kind: str) -> bool:
-        """Whether it has. If not, the server may keep the file for KEPT_S all the same. Lost: the handle is of a lesser
-        kind."""
+        """Returns whether the file is open. If not, the server may keep the file for KEPT_S all the same. Lost: the
+        handle is of a lesser kind."""
         self.name, self.sharing, self.kind, self.file_guid = name, sharing, kind, os.urandom(16)
         smb = self.connected(time.monotonic() + KEPT_S)
         try:
@@ -111,7 +111,7 @@ class Holder:
             time.sleep(AGAIN_S)
 
     def ask(self, request: Callable[[smb3.Connection], int], *other_answers: int) -> int:
-        """Until the answer is success, or one of the others"""
+        """Repeats the request until the status is success, or one of the others"""
         errors = 0
         while errors < ERRORS:
             smb = self.smb or self.reclaim()

@@ -24,13 +24,13 @@ def own_programs_copy() -> None:
 
 
 def installation(conf: dict, k: int) -> str:
-    """The folder below which the cotdb of the k-th node is installed; empty if it has none."""
+    """The directory below which the cotdb of the k-th node is installed; empty if it has none."""
     own = folder(k) + "/installed"
     return read(own) if os.path.exists(own) else conf["inst"] or ""
 
 
 def layers(conf: dict, k: int) -> str:
-    """What the /usr of the k-th node is made of, as overlayfs wants to hear it."""
+    """The layers of the k-th node's /usr, in the syntax of overlayfs."""
     inst = installation(conf, k)
     return "lowerdir=" + ":".join([SANDBOX + "/usr", *([inst + "/usr"] if inst else []), "/usr"])
 
@@ -43,7 +43,7 @@ def call(what: str, result: int) -> int:
 
 
 def programs(cgroup: str) -> set[str]:
-    """Those of cotdb that run in a node."""
+    """The programs of cotdb that run in a node."""
     found = set()
     for pid in read(cgroup + "/cgroup.procs").split():
         try:
@@ -54,8 +54,8 @@ def programs(cgroup: str) -> set[str]:
 
 
 def replace_usr(k: int, init: int) -> None:
-    """A new /usr over the one that a running node has. Its layers are folders of the host, which the node cannot
-    name: so it is mounted in a namespace of our own first, and then moved."""
+    """Mounts a new /usr over the one that a running node has. Its layers are directories of the host, which the node
+    cannot name: so it is mounted in a namespace of our own first, and then moved."""
     place = (folder(k) + "/mnt").encode()
     call("unshare", libc.unshare(NEWNS))
     call("mount", libc.mount(None, b"/", None, ctypes.c_ulong(REC | PRIVATE), None))
@@ -68,8 +68,8 @@ def replace_usr(k: int, init: int) -> None:
 
 
 def install(name: str, inst: str) -> str:
-    """The node has the cotdb that is installed below inst from now on, over its reboots, too. The process is of no
-    other use behind this: it is in the node's namespace."""
+    """Gives the node the cotdb that is installed below inst, also after its reboots. The calling process is left in the
+    node's namespace, so it is of no further use."""
     node, inst = find(request("status"), name), os.path.abspath(inst)
     if not node:
         die(f"there is no {name}")

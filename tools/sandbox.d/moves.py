@@ -51,14 +51,14 @@ class Watch:
 
 
 def drop_tickles() -> None:
-    """From now on the clients get none. A tickle is an ACK without TCP options, 40 bytes long with its IP header; the
-    ACKs of a connection have time stamps."""
+    """From now on the clients get no tickles. A tickle is an ACK without TCP options, 40 bytes long with its IP header;
+    the ACKs of a connection have time stamps."""
     rule = "INPUT -p tcp --tcp-flags ALL ACK -m length --length 40 -j DROP"
     subprocess.run([*SELF, "client", "iptables", "-I", *rule.split()], check=True)
 
 
 def works_again(client: Client, since: float, seconds: float) -> None:
-    """Wait until it has lost its connection and worked over a new one: for so long at most."""
+    """Waits, up to the time limit, until the client has lost its connection and worked over a new one."""
     try:
         lost = until(lambda: client.times("lost", since), seconds, "end of the connection")[0]
         client.wait_works(lost, seconds)

@@ -44,7 +44,7 @@ def settings() -> param.LoadParm:
 
 
 def contexts_packed(contexts: dict[bytes, bytes]) -> bytes:
-    """Those of a CREATE request, by their names of four letters"""
+    """The contexts of a CREATE request, by their names of four letters"""
     packed = b""
     for left, (name, data) in zip(range(len(contexts) - 1, -1, -1), contexts.items()):
         padded = data + bytes(-len(data) % 8 if left else 0)

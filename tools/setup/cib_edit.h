@@ -24,7 +24,8 @@ void edit_delete(xmlNode *n);
 void edit_meta(xmlNode *resource, const char *name, const char *value);
 /* Whether resources and constraints are the same in both */
 bool edit_is_same(xmlDoc *a, xmlDoc *b);
-/* Applies what differs between the two to the cluster, in one transaction. 0, or the exit code after tool_fail(). */
+/* Applies what differs between the two to the cluster, in one transaction. Returns 0, or the exit code after
+ * tool_fail(). */
 int edit_apply(struct setup *s, xmlDoc *before, xmlDoc *after);
 
 /* wanted.c: the objects that the cluster should have. The caller ends them with layout_free(). */
@@ -39,11 +40,12 @@ void constraints_compare(struct setup *s, struct layout_plan *wanted);
 void constraint_resources(xmlDoc *doc, const xmlNode *constraint, struct texts *ids);
 /* The resource that the others start after, or are placed with; NULL: there is none */
 const char *constraint_base(const xmlNode *constraint);
-/* Whether it has release 0.4's pattern, which matches any resource that is named like an address */
+/* Whether the constraint has release 0.4's pattern, which matches any resource that is named like an address */
 bool constraint_has_old_pattern(const xmlNode *constraint);
 
 /* forecast.c: what Pacemaker's scheduler makes of a changed CIB */
-/* Adds the running resources that it would stop or move to s->plan, unless they are among those that are expected to */
+/* Adds the running resources that the change would stop or move to s->plan, unless they are among those that are
+ * expected to */
 void forecast_disturbances(struct setup *s, xmlDoc *after, const struct texts *expected);
 /* Refuses a change after which the loss of a node or of a resource would leave users unserved */
 void forecast_failover(struct setup *s, xmlDoc *after);

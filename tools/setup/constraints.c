@@ -178,7 +178,7 @@ static bool has_foreign_resource(const struct comparison *cmp, const struct cons
 	return false;
 }
 
-/* Whether release 0.4 has made it, and today's layout has other constraints in its place */
+/* Whether release 0.4 has made the constraint, and today's layout has other constraints in its place */
 static bool is_obsolete(const struct comparison *cmp, const struct constraint *c,
 			const struct constraints *wanted)
 {

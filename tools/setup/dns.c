@@ -48,7 +48,7 @@ void dns_compare(struct setup *s)
 		texts_add(&s->notes, "%s", s->dns.sentence);
 }
 
-/* Users can work without it, so a failure only leaves the command to the admin */
+/* Users can work without the DNS records, so a failure only leaves the command to the admin */
 void dns_update(struct setup *s)
 {
 	if (s->dns.state != DOMAIN_DNS_DIFFERS)

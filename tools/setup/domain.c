@@ -73,7 +73,8 @@ static char *net_ads(const struct setup *s, const char *conf, bool is_as_user,
 		list[n++] = *words;
 	for (size_t i = 0; i < argv.n; i++)
 		list[n++] = argv.text[i];
-	/* Samba's tools read it there (cli_credentials_guess()); unlike an argument, only root can see it */
+	/* Samba's tools read the password from this variable (cli_credentials_guess()); unlike an argument, only root
+	 * can see it */
 	if (is_as_user && s->password != NULL && setenv("PASSWD", s->password, 1) != 0)
 		abort();
 	failure = command_try(list, NULL, output);
@@ -98,7 +99,7 @@ static bool workgroup_find(struct setup *s)
 	return s->workgroup != NULL;
 }
 
-/* It needs cotdb */
+/* cotdb has to be active for this */
 static bool has_account(const struct setup *s)
 {
 	char *failure =

@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-/* Not on a node that is still to be prepared: it would fail again */
+/* A failure is not cleared on a node that is still to be prepared, because the resource would fail again */
 static bool is_to_clear(const struct setup *s, const struct cib_node *node,
 			const struct cib_primitive *p)
 {
@@ -59,7 +59,7 @@ static void failure_plan(struct setup *s, xmlDoc *cleared, const struct cib_prim
 			failure_forget(state, p->id);
 }
 
-/* Clears them in that copy of the CIB, or else in the cluster. *n counts them. */
+/* Clears the failures in that copy of the CIB, or else in the cluster. *n counts them. */
 static int failures_visit(struct setup *s, const struct cib *cib, xmlDoc *cleared, size_t *n)
 {
 	struct setup_owned owned;

@@ -23,7 +23,7 @@ static const char conf[] =
 	 "\tclustering = yes\n"
 	 "\tinclude = registry\n";
 
-/* NULL: it cannot be read */
+/* Returns NULL if the file cannot be read */
 static char *conf_read(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -134,7 +134,7 @@ static bool service_is(const char *name, const char *question, const char *wante
 	return is_so;
 }
 
-/* Whether Pacemaker has systemd run it */
+/* Whether Pacemaker runs the service through systemd */
 static bool service_is_resource(const struct cib *cib, const char *name)
 {
 	char *unit = text_format("%s.service", name);
@@ -206,7 +206,7 @@ void local_plan(struct setup *s)
 		texts_add(&s->kept, "%s: your changes to " SMB_CONF_PATH, s->node);
 }
 
-/* 0 or -errno */
+/* Returns 0 or -errno */
 static int conf_write(void)
 {
 	int fd = open(NEW, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);

@@ -13,7 +13,7 @@
 
 #define TIMEOUT_MS 300000U
 
-/* It needs cotdb */
+/* cotdb has to be active for this */
 static bool takeover_is_of_this_node(struct setup *s)
 {
 	char *old = takeover_sid(local_old_conf()), *now = takeover_sid(local_cluster_conf());

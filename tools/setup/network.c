@@ -38,7 +38,7 @@ static void address_compare(struct setup *s, struct service_address *a,
 			  prefix != NULL ? prefix : "", nic != NULL ? nic : "");
 }
 
-/* That need not be a fault: the rule on its link keeps the address on the other nodes */
+/* A missing interface need not be a fault: the rule on its link keeps the address on the other nodes */
 static void interfaces_check(struct setup *s)
 {
 	for (size_t i = 0; i < s->cib->n_primitives; i++) {

@@ -66,7 +66,7 @@ void old_server_check(struct setup *s)
 	struct smb_conf conf = { .text = NULL };
 	char *text;
 
-	/* Once cotdb is configured, they have been migrated or given up */
+	/* Once cotdb is configured, ctdbd's databases have been migrated or given up */
 	if (s->stage == SETUP_NEW && has_ctdb_databases()) {
 		setup_refuse(
 		    s,

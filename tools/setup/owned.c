@@ -10,7 +10,7 @@
 
 #include <stdlib.h>
 
-/* Not by cib_meta(): a mark on a group or in rsc_defaults says nothing about one resource */
+/* Does not use cib_meta(): a mark on a group or in rsc_defaults says nothing about one resource */
 bool owned_has_mark(const struct cib *cib, const struct cib_primitive *p)
 {
 	FOR_EACH_CHILD (set, edit_find(cib->doc, p->id), "meta_attributes")
@@ -20,7 +20,7 @@ bool owned_has_mark(const struct cib *cib, const struct cib_primitive *p)
 	return false;
 }
 
-/* One with a mark comes before any other */
+/* A primitive with the mark is preferred to any other */
 static const struct cib_primitive *primitive_find(const struct cib *cib,
 						  bool (*is_of_kind)(const struct cib_primitive *p))
 {

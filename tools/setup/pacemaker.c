@@ -48,7 +48,7 @@ bool pacemaker_runs_smbd(const struct cib *cib)
 	return !smbd->is_stopped;
 }
 
-/* In a doc that has smbd; NULL clears it */
+/* Sets the hold in a doc that has smbd; NULL clears it */
 static void hold_set(xmlDoc *doc, const char *hold)
 {
 	struct cib *cib = edit_read(doc);

@@ -32,7 +32,7 @@ char *peers_view(const struct setup *s)
 	return text;
 }
 
-/* value NULL deletes it */
+/* A NULL value deletes the attribute */
 static int attribute_write(struct setup *s, const char *name, const char *value)
 {
 	return command_change(
@@ -53,7 +53,7 @@ int peers_notify(struct setup *s)
 	return code;
 }
 
-/* What that node has noted; NULL: nothing. attrd_updater prints: name="..." host="..." value="..." */
+/* That node's attribute; NULL if it is not set. attrd_updater prints: name="..." host="..." value="..." */
 static char *attribute_read(const char *node, const char *name)
 {
 	static const char key[] = " value=\"";

@@ -27,9 +27,10 @@ struct registry_change *registry_change_add(struct registry_changes *changes, co
 /* NULL: the section has no change yet */
 struct registry_change *registry_change_find(struct registry_changes *changes, const char *section);
 void registry_changes_free(struct registry_changes *changes);
-/* With "\n\t" between the settings as smb.conf has it, or with " " on one line; the caller's to free() */
+/* The section's text, with "\n\t" between the settings as smb.conf has it, or with " " on one line; the caller's to
+ * free() */
 char *section_text(const char *name, const struct layout_pairs *pairs, const char *between);
-/* Writes one setting after the other. 0, or the exit code after tool_fail(). */
+/* Writes one setting after the other. Returns 0, or the exit code after tool_fail(). */
 int section_set(struct setup *s, const struct registry_change *change);
 /* Whether the installed Samba knows that setting */
 bool samba_has_setting(const char *name);

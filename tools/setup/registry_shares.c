@@ -59,7 +59,7 @@ static void share_settings(const struct setup *s, const struct setup_share *shar
 		lock_hide(list, lock, pairs);
 }
 
-/* The sections of now are the first of those that then is about */
+/* The sections of `now` are also the first sections that `then` describes */
 static void local_roots_check(struct setup *s, const struct smb_conf *now,
 			      const struct share_roots *then)
 {
@@ -123,7 +123,8 @@ static void existing_compare(struct setup *s, const struct setup_share *share,
 	layout_pairs_free(&wanted);
 }
 
-/* What smbd has now; of an empty registry, only the [global] that it will get. The caller's to free() */
+/* smbd's current configuration; for an empty registry, only the [global] that it will get. The caller frees the
+ * result. */
 static char *present_text(const struct setup *s, const struct registry_changes *changes)
 {
 	if (s->registry.text != NULL)

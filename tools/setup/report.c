@@ -16,7 +16,7 @@
 #include "tools/cotdb/health/picture.h"
 
 #define SETTLE_MS  30000U
-#define UNKNOWN_MS 60000U /* more, while it has no verdict */
+#define UNKNOWN_MS 60000U /* additional wait while health has no verdict */
 #define POLL_MS	   500
 
 static json *array_of(const struct texts *list)
@@ -143,7 +143,7 @@ int report_confirm(struct setup *s)
 	return code;
 }
 
-/* Its report, when that is OK or has had time to become so; NULL: there is none */
+/* Returns the report of health, once it is OK or has had time to become so; NULL if there is none */
 static json *health_await(const struct setup *s)
 {
 	const uint64_t end_ms = monotonic_ms() + (s->plan.n > 0 ? SETTLE_MS : SETTLE_MS / 6);

@@ -105,7 +105,7 @@ static const char *continuous_add(struct setup *s, const char *text)
 	return text_fault(text);
 }
 
-/* An option that may be given several times. The parser has checked the words, and keeps only the last value. */
+/* Reads an option that may be given several times. The parser has checked the words, and keeps only the last value. */
 static int values_read(struct setup *s, const char *option,
 		       const char *(*add)(struct setup *s, const char *text))
 {
@@ -198,7 +198,7 @@ int request_check(struct setup *s)
 	return 0;
 }
 
-/* Without --yes, so that whoever repeats it sees the plan */
+/* The command omits --yes, so that whoever repeats it sees the plan */
 char *request_command(const struct setup *s)
 {
 	const struct tool_words *typed = &s->t->arguments;

@@ -74,10 +74,11 @@ struct setup_owned {
 };
 
 struct setup_registry {
-	char *text;		   /* testparm's; NULL: it has not been read */
+	char *text;		   /* testparm's output; NULL: it has not been read */
 	struct smb_conf effective; /* of that text */
 	struct smb_conf own;	   /* what the registry itself has */
-	const char *log; /* testparm's, which also has settings at their default; freed with text */
+	/* testparm's log, which also has settings at their default; freed with text */
+	const char *log;
 };
 
 enum setup_stage {
@@ -96,12 +97,12 @@ struct setup {
 	size_t n_shares;
 	struct texts continuous; /* names of shares */
 	struct service_addresses addresses;
-	struct texts voters; /* and those that are found */
+	struct texts voters; /* those that were named, and those that are found */
 	bool is_local, is_undo, is_dry, is_pcs, is_takeover;
 
 	/* What is found */
 	struct cib *cib; /* as it was at the beginning */
-	char *node;	 /* this one */
+	char *node;	 /* this node's name */
 	enum setup_stage stage;
 	struct setup_owned owned;
 	bool is_cotdb_active;	   /* on this node, at the beginning */
@@ -111,7 +112,7 @@ struct setup {
 	struct setup_registry registry;
 	struct mounts mounts;
 	struct smb_conf old;	      /* of the server that is taken over */
-	char *old_log;		      /* testparm's, for that; may be NULL */
+	char *old_log;		      /* testparm's log for `old`; may be NULL */
 	struct setup_storage storage; /* of the shares that are asked for */
 	struct setup_storage base;    /* that cotdb and smbd are placed by */
 	struct service_addresses new_addresses;
@@ -123,7 +124,7 @@ struct setup {
 	char *workgroup;       /* of the realm */
 	bool has_old_lock;     /* SETUP_OLD_LOCK */
 	bool has_old_usershares;
-	bool has_old_users; /* the cluster has those of the server that is taken over already */
+	bool has_old_users; /* the cluster already has the users of the old server */
 
 	/* What is to be done */
 	struct layout_plan wanted;
@@ -141,7 +142,7 @@ struct setup {
 	size_t n_kept_shown;
 };
 
-/* A reason not to begin: a sentence without full stop, with what to do about it */
+/* Adds a reason not to begin: a sentence without full stop, with what to do about it */
 #define setup_refuse(s, ...) texts_add(&(s)->refusals, __VA_ARGS__)
 
 /* Functions that return int give 0, or the exit code after tool_fail(). Those that return nothing change nothing in the
@@ -151,7 +152,7 @@ struct setup {
 int request_read(struct setup *s);
 /* Whether the options name a server and its shares */
 bool request_is_complete(const struct setup *s);
-/* Whether they are enough for this cluster */
+/* Checks that the options are enough for this cluster */
 int request_check(struct setup *s);
 /* These are for a shell, and the caller's to free(): this run's command, and the one for its part on another node */
 char *request_command(const struct setup *s);
@@ -171,7 +172,7 @@ void network_check(struct setup *s);
 
 /* storage.c */
 void storage_check(struct setup *s);
-/* The recovery lock for a new cotdb; NULL: none. The caller's to free() */
+/* The recovery lock for a new cotdb; NULL: none. The caller frees the result. */
 char *storage_lock(const struct setup *s);
 /* The name that a share of that directory has to veto; NULL: it does not contain a lock of setup's */
 const char *storage_lock_veto(const struct setup *s, const char *path);
@@ -207,7 +208,7 @@ void old_server_check(struct setup *s);
 /* peers.c */
 void peers_check(struct setup *s);
 int peers_change(struct setup *s);
-/* What a shell command prints there, through root's ssh; may be NULL. The caller's to free() */
+/* What a shell command prints on that node, through root's ssh; may be NULL. The caller frees the result. */
 char *peers_run(const char *node, const char *command);
 /* What has to be the same on all nodes; the caller's to free() */
 char *peers_view(const struct setup *s);
@@ -221,11 +222,11 @@ void pacemaker_compare(struct setup *s);
 /* The same, and asks the scheduler about the result */
 void pacemaker_plan(struct setup *s);
 bool pacemaker_holds_smbd(const struct cib *cib);
-/* ... and it has never served */
+/* Whether smbd is held and has never served */
 bool pacemaker_holds_new_smbd(const struct cib *cib);
 /* Whether smbd may be running on some node, or may start at any moment */
 bool pacemaker_runs_smbd(const struct cib *cib);
-/* Those of a new cluster, for crmsh or pcs; the caller's to free() */
+/* The commands for a new cluster, for crmsh or pcs; the caller's to free() */
 char *pacemaker_commands(struct setup *s);
 /* Fails if resources or constraints have changed since they were read */
 int pacemaker_check_unchanged(struct setup *s);
@@ -260,7 +261,7 @@ int unfinished_end(struct setup *s);
 /* wait.c */
 int wait_for_cotdb(struct setup *s);
 int wait_for_service(struct setup *s);
-/* Until none of these primitives runs */
+/* Waits until none of these primitives runs */
 int wait_for_stop(struct setup *s, const struct texts *ids);
 
 /* registry.c and the other files of registry.h */
@@ -269,10 +270,10 @@ enum global_part { GLOBAL_SERVER = 1, GLOBAL_AT_START = 2, GLOBAL_ALL = 3 };
 /* Fills s->registry, and s->name if none was given; it needs cotdb */
 void registry_read(struct setup *s);
 void registry_free(struct setup_registry *registry);
-/* Of [global]; lent until the next registry_read() */
+/* A setting of [global]; lent until the next registry_read() */
 const char *registry_setting(const struct setup *s, const char *name, const char *dflt);
 void registry_plan(struct setup *s);
-/* Before it is written: adds nothing to the plan */
+/* Checks the registry just before it is written. Adds nothing to the plan. */
 void registry_live_check(struct setup *s);
 int registry_write_global(struct setup *s, enum global_part part);
 int registry_write_shares(struct setup *s);
@@ -292,7 +293,7 @@ void continuous_notes_add(struct setup *s);
 /* domain.c */
 /* The domain that the registry makes the cluster a member of; NULL: none, or not known yet */
 const char *domain_of_registry(const struct setup *s);
-/* That of --join, or else the registry's */
+/* The realm of --join, or else that of the registry */
 const char *domain_realm(const struct setup *s);
 /* Whether --join is new to a cluster that exists */
 bool domain_is_joined_later(const struct setup *s);
@@ -325,7 +326,7 @@ int report_end(struct setup *s);
 /* What the program prints on standard output if it succeeds, without the last newline; otherwise NULL. The caller's to
  * free() */
 char *command_output(const char *const *argv);
-/* Runs one that changes something; if it fails, the error has its own words. input may be NULL. */
+/* Runs a program that changes something; if it fails, the error quotes its output. input may be NULL. */
 int command_change(struct setup *s, const char *const *argv, const char *input);
 /* The same without reporting. Returns NULL, or why it has failed. *output, unless that is NULL, gets all that it has
  * printed, on one line. Both are the caller's to free(). */
@@ -346,7 +347,7 @@ void texts_add_once(struct texts *list, const char *text);
 /* Adds one step for all that is in the list, if anything is */
 void plan_add_list(struct setup *s, const char *step, const struct texts *list);
 bool texts_have(const struct texts *list, const char *text);
-/* The caller's to free() */
+/* The caller frees the result. */
 char *texts_join(const struct texts *list, const char *between);
 void texts_free(struct texts *list);
 

@@ -43,7 +43,7 @@ static const struct cib_primitive *resource_find(const struct setup *s, const ch
 	return found;
 }
 
-/* Its folder is NULL if the path cannot be served */
+/* The result's mount_point is NULL if the path cannot be served */
 static struct setup_storage storage_of(struct setup *s, const char *path)
 {
 	char resolved[PATH_MAX], mount_point[PATH_MAX];
@@ -145,8 +145,8 @@ static void directories_plan(struct setup *s)
 	}
 }
 
-/* The filesystem of a path that the cluster uses already, which need not be mounted here. Its folder is NULL if it is
- * none for shares. */
+/* The filesystem of a path that the cluster uses already, which need not be mounted here. Its mount_point is NULL if it
+ * cannot hold shares. */
 static struct setup_storage storage_used(const struct setup *s, const char *path)
 {
 	char resolved[PATH_MAX], mount_point[PATH_MAX];
@@ -331,7 +331,7 @@ static void lock_find(struct setup *s)
 	if (s->refusals.n > refusals || (has_directory && base_has(s, root_file_test, SETUP_LOCK)))
 		return;
 	s->has_old_lock = base_has(s, root_file_test, SETUP_OLD_LOCK);
-	/* The daemon would create it too, but not that of release 0.4 */
+	/* The daemon would create the directory too, except in release 0.4 */
 	s->makes_lock_directory = !has_directory && !s->has_old_lock;
 	if (s->makes_lock_directory)
 		texts_add(&s->plan,

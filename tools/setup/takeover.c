@@ -63,7 +63,7 @@ void takeover_settings(const struct setup *s, size_t section, struct layout_pair
 		layout_set(pairs, "read only",
 			   smb_conf_bool(&s->old, section, "read only", true) ? "yes" : "no");
 	}
-	/* It resets the print commands, so it has to come before them (handle_printing()) */
+	/* "printing" resets the print commands, so it has to come before them (handle_printing()) */
 	for (size_t i = 0; i < old->n; i++)
 		if (strcmp(old->settings[i].name, "printing") == 0)
 			layout_set(pairs, "printing", old->settings[i].value);
@@ -143,7 +143,7 @@ static void obstacles_refuse(struct setup *s, const struct samba_config *all)
 			    s);
 }
 
-/* Each is a file on this node, so clients would find it only while their address is here */
+/* Each usershare is a file on this node, so clients would find it only while their address is here */
 static void usershares_find(struct setup *s, const struct smb_conf *all)
 {
 	const struct dirent *entry;

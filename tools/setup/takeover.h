@@ -25,7 +25,7 @@ const char *takeover_passdb(const struct setup *s);
 /* Imports that text, which has [global] and all of s->share, into a scratch registry, and compares the result with the
  * old server. A difference that a cluster needs is added to the plan; any other is a refusal. It needs s->storage. */
 void takeover_prove(struct setup *s, const char *registry);
-/* The same comparison for the cluster's registry, before smbd is released. 0, or the exit code */
+/* The same comparison for the cluster's registry, before smbd is released. Returns 0, or the exit code */
 int takeover_prove_live(struct setup *s);
 
 /* ---- takeover_groups.c ---- */
@@ -35,13 +35,13 @@ void takeover_groups_compare(struct setup *s);
 
 /* ---- takeover_users.c; all need cotdb ---- */
 
-/* The SID of the server with that smb.conf; NULL: it has none. The caller's to free() */
+/* The SID of the server with that smb.conf; NULL: it has none. The caller frees the result. */
 char *takeover_sid(const char *conf);
 void takeover_users_check(struct setup *s);
-/* With groups, SID, and the permissions of all shares */
+/* Copies the users, with the groups, the SID and the permissions of all shares */
 int takeover_users(struct setup *s);
-/* Those of one share, or of all if it is NULL. `net conf delshare` deletes them, and a share without them grants all. So
- * they have to be there before the share is, if smbd is running. */
+/* Copies the permissions of one share, or of all if it is NULL. `net conf delshare` deletes them, and a share without
+ * them grants all. So they have to be there before the share is, if smbd is running. */
 int takeover_share_permissions(struct setup *s, const char *share);
 
 #endif

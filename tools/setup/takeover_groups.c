@@ -24,7 +24,7 @@ static void names_add(struct texts *names, const char *list)
 	}
 }
 
-/* For a shell; NULL: the old server restricts no names. The caller's to free() */
+/* A command for a shell; NULL: the old server restricts no names. The caller frees the result. */
 static char *command_make(const struct setup *s)
 {
 	struct texts names = { .n = 0 };

@@ -91,7 +91,7 @@ static int user_compare(void *arg, const struct cotdb_record *r)
 	return is_same ? 0 : -EEXIST;
 }
 
-/* 0, -EEXIST: the cluster has users, and not exactly those in that file; or another -errno */
+/* Returns 0; -EEXIST if the cluster has users, and not exactly those in that file; or another -errno */
 static int users_compare(struct setup *s, const char *path)
 {
 	struct comparison c = { .old = tdb_open(path, 0, TDB_DEFAULT, O_RDONLY, 0) };
@@ -118,7 +118,7 @@ static int users_compare(struct setup *s, const char *path)
 	return error;
 }
 
-/* NULL: testparm has failed. The caller's to free() */
+/* NULL: testparm has failed. The caller frees the result. */
 static char *database_path(const struct setup *s, const char *name, const char *setting)
 {
 	char *directory, *path;
@@ -157,7 +157,8 @@ static int permissions_compare(void *arg, const struct cotdb_record *r)
 	return 0;
 }
 
-/* Either may be the newer ones. A share without permissions grants all, so the cluster's can only restrict it. */
+/* Either side's permissions may be the newer ones. A share without permissions grants all, so the cluster's can only
+ * restrict it. */
 static void permissions_check(struct setup *s)
 {
 	char *path = database_path(s, SHARE_INFO, STATE_DIRECTORY);
@@ -204,7 +205,7 @@ void takeover_users_check(struct setup *s)
 	permissions_check(s);
 }
 
-/* 0 or -errno */
+/* Returns 0 or -errno */
 static int database_copy(struct cotdb *h, const char *name, const char *path, const char *share)
 {
 	struct tdb_context *from = tdb_open(path, 0, TDB_DEFAULT, O_RDONLY, 0);

@@ -139,7 +139,7 @@ void undo_plan(struct setup *s)
 	peers_check(s);
 }
 
-/* In one transaction. An id is a name of XML, so it has no quote. */
+/* Deletes the objects in one transaction. An id is a name of XML, so it has no quote. */
 static int objects_delete(struct setup *s)
 {
 	char *any = texts_join(&s->to_delete, "' or @id='");

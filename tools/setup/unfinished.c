@@ -17,7 +17,8 @@ static const char *command_noted(const struct setup *s)
 	return cib_property(s->cib, PROPERTY);
 }
 
-/* "true" if the command is too long, or not ASCII, which crm_attribute refuses in the C locale. The caller's to free() */
+/* "true" if the command is too long, or not ASCII, which crm_attribute refuses in the C locale. The caller frees the
+ * result. */
 static char *command_own(const struct setup *s)
 {
 	char *command = request_command(s);

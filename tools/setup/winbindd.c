@@ -17,7 +17,7 @@ static bool is_missing(const struct setup *s, const struct cib *cib)
 	return domain_realm(s) != NULL && !winbindd_is_set(owned_smbd(cib));
 }
 
-/* A member without it may have systemd's, or else its admin has to ask for the restart */
+/* A member without its own winbindd may use that of systemd. Otherwise its admin has to ask for the restart. */
 static bool is_wanted(const struct setup *s)
 {
 	return s->holds_smbd || domain_is_joined_later(s) ||

@@ -26,7 +26,7 @@ struct samba_difference {
 void samba_compare(const struct smb_conf *before, const struct smb_conf *after,
 		   bool is_after_registry,
 		   void (*found)(const struct samba_difference *difference, void *arg), void *arg);
-/* As part of a sentence: a value in quotes, or "not set". The caller's to free() */
+/* As part of a sentence: a value in quotes, or "not set". The caller frees the result. */
 char *samba_value_text(const char *value);
 
 #endif

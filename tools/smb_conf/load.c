@@ -190,7 +190,7 @@ void samba_config_free(struct samba_config *c)
 
 /* ---- the scratch directory ---- */
 
-/* Its path, for scratch_remove(); or NULL, and c->failure is set */
+/* Returns the directory's path, for scratch_remove(); or NULL, and c->failure is set */
 static char *scratch_make(struct samba_config *c)
 {
 	const char *parent = secure_getenv("TMPDIR");

@@ -7,7 +7,7 @@
 
 struct samba_config {
 	struct smb_conf conf;
-	char *log;     /* testparm's, with each line as it was written */
+	char *log;     /* testparm's log, with each line as it was written */
 	char *failure; /* why it was not loaded, in Samba's words; NULL: it was */
 };
 
@@ -20,11 +20,12 @@ enum samba_detail {
 	SAMBA_PRINTED,
 };
 
-/* These return whether it was loaded. In any case *c is the caller's until samba_config_free(). The timeout is for
- * each program that they run. */
+/* These return whether the configuration was loaded. In any case *c is the caller's until samba_config_free(). The
+ * timeout is for each program that they run. */
 bool samba_load(struct samba_config *c, const char *path, enum samba_detail detail,
 		unsigned int timeout_ms);
-/* The text of a smb.conf, with SAMBA_ALL. Without a daemon, clustering is off, and the registry is the node's own. */
+/* Loads the text of a smb.conf, with SAMBA_ALL. Without a daemon, clustering is off, and the registry is the node's
+ * own. */
 bool samba_load_text(struct samba_config *c, const char *text, bool has_daemon,
 		     unsigned int timeout_ms);
 /* The same after `net conf import`. Samba's directories are then temporary ones, and clustering is off. */

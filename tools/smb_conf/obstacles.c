@@ -25,7 +25,7 @@ static bool has_domain(const char *list, const char *domain, char separator)
 	return false;
 }
 
-/* Those of talloc_sub_basic() that stand for the server: its names, its address, its environment */
+/* The variables of talloc_sub_basic() that stand for the server: its names, its address, its environment */
 static bool has_server_variable(const char *value)
 {
 	for (const char *at = value; (at = strchr(at, '%')) != NULL; at++)
@@ -89,7 +89,7 @@ static void setting_check(const struct search *s, const char *section, const cha
 		s->found(&o, s->arg);
 }
 
-/* n: none */
+/* Returns n if the name is not found */
 static size_t name_find(char *const *names, size_t n, const char *name)
 {
 	size_t i = 0;

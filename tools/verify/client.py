@@ -82,7 +82,7 @@ class Account:
 
 
 class Request:
-    """One that has been sent. It keeps its arguments, because the library may still read them."""
+    """A request that has been sent. It keeps its arguments, because the library may still read them."""
 
     def __init__(self, session: Session, kind: str, *arguments: Any) -> None:
         session.check()

@@ -28,7 +28,7 @@ RETRY_FIX = "Check Pacemaker with crm_mon -1, and run verify again."
 
 
 def address_choose(job: Job) -> dict | None:
-    """Of those on other nodes, the one that disturbs the fewest clients. An own address comes last, because the
+    """Of the addresses on other nodes, the one that disturbs the fewest clients. An own address comes last, because the
     connection to it may start from that address too, and then is not reset."""
     movable = [one for one in job.status.get("addresses", []) if one["resource"]]
     if job.address is not None:

@@ -32,7 +32,7 @@ EXITS = {"ok": EXIT_OK, FAILED: EXIT_FAILED, UNKNOWN: EXIT_UNPROVED}
 
 
 class Interrupted(BaseException):
-    """By the signal in args[0]"""
+    """Raised for the signal in args[0]"""
 
 
 def interrupt(number: int, _frame: object) -> None:
@@ -63,7 +63,7 @@ def password_ask(user: str) -> str:
 
 
 def account_open(job: Job, conf: SmbConf, directory: str) -> tuple[Account, str]:
-    """With the user's name"""
+    """Returns the account and the user's name"""
     from samba.credentials import DONT_USE_KERBEROS, MUST_USE_KERBEROS
     workgroup, realm = conf.globals.get("workgroup", "WORKGROUP"), conf.globals.get("realm", "")
     account = Account(directory, conf.server_name(), workgroup, realm, conf.port(), job.timeout_ms)

@@ -58,7 +58,7 @@ def counted(n: int, one: str, several: str) -> str:
 
 
 def paragraph(text: str, indent: str = "", severity: str | None = None) -> None:
-    """Only a terminal gets it wrapped. A severity is put in front."""
+    """The text is wrapped only for a terminal. A severity is put in front."""
     label = severity.upper() + ":" if severity else ""
     text = indent + f"{label} {clean(text)}".lstrip()
     if sys.stdout.isatty():

@@ -32,12 +32,12 @@ def locate(job: Job, resource: str) -> str | None:
 
 
 def settle(job: Job) -> None:
-    """Until Pacemaker has nothing left to do"""
+    """Waits until Pacemaker has nothing left to do"""
     run(["crm_resource", "--wait"], job.patience_s)
 
 
 class NoBan(Error):
-    """It cannot be added now, which says nothing about failover."""
+    """The ban cannot be added now, which says nothing about failover."""
 
 
 @dataclass

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The ways into the cluster, one for each node and each public address, and whether the user can log in there."""
+"""The ways into the cluster, one for each node and each service address, and whether the user can log in there."""
 from __future__ import annotations
 
 import socket

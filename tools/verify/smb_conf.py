@@ -75,7 +75,7 @@ class SmbConf:
         return "a referral to another server" if self.get(share, "msdfs proxy") else None
 
     def coherence_fix(self, share: str) -> str:
-        """For a filesystem that serves old data from a cache"""
+        """The fix for a filesystem that serves old data from a cache"""
         source, kind = mount_of(self.get(share, "path"))
         if re.search(r"\bglusterfs\b", self.get(share, "vfs objects")):
             return gluster_fix(self.get(share, "glusterfs:volume", share))

@@ -45,7 +45,7 @@ def is_refused(attempt: Callable[[], None], *statuses: str) -> bool:
 
 
 class Sessions:
-    """A worker's. They last from share to share, because a login costs far more than the tests."""
+    """A worker's sessions. They last from share to share, because a login costs far more than the tests."""
 
     def __init__(self, account: Account) -> None:
         self.account = account
@@ -194,7 +194,7 @@ class Trial:
             return True
 
     def oplock_is_broken(self, holder: Tree, other: Tree) -> bool | None:
-        """None if there is none to break"""
+        """None if there is no oplock to break"""
         with self.scratch(holder, oplock=client.OPLOCK_BATCH) as (name, first):
             if first.oplock != client.OPLOCK_BATCH:
                 return None

@@ -19,7 +19,7 @@ INTERRUPTS = signal.SIGINT, signal.SIGTERM, signal.SIGHUP, signal.SIGQUIT
 
 @dataclass
 class Died:
-    """In place of a result"""
+    """Stands for the result of a worker that has died"""
     text: str
     is_timeout: bool = False
 

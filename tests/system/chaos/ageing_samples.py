@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""ageing_samples.py: what cotdb's processes and files use, as series for check_ageing.py. It looks from outside."""
+"""ageing_samples.py: what cotdb's processes and files use, as series for check_ageing.py. It reads them from
+outside."""
 import collections
 import contextlib
 import os
@@ -50,7 +51,7 @@ def of_processes(pids):
 
 
 def of_files(root):
-    """The space of each file, and the sums for each folder"""
+    """The space of each file, and the sums for each directory"""
     values = collections.Counter()
     for top in DIRECTORIES:
         for directory, directories, files in os.walk(root + top):

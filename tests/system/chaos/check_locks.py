@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""check_locks.py: what SMB clients were told about share modes and byte-range locks.
+"""check_locks.py: the answers that SMB clients got about share modes and byte-range locks.
 
 Nobody sees when smbd grants or drops a lock, so each hold has two spans. It is *certain* from the answer that granted
 it until the client sent the last request that was answered, the release at the latest. It is *possible* from the

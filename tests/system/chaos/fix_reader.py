@@ -91,7 +91,7 @@ class Reader(Admin):
                              "-c 'put /etc/hostname fixed; del fixed'").returncode == 0
 
     def expect_work(self, k: int, *nodes: int) -> None:
-        """At the public addresses, and at those of these nodes"""
+        """At the service addresses, and at those of these nodes"""
         for address in *smbd.ADDRESSES, *map(self.address, nodes):
             self.wait(k, f"a client works at {address}", lambda: self.can_work(k, address))
 

@@ -15,7 +15,7 @@ HISTORY = "handles"
 
 class HandleClients:
     def __init__(self, directory: str, seed: int, nodes: int) -> None:
-        """folder: for their history"""
+        """directory: for their history"""
         self.history = open(f"{directory}/{HISTORY}", "w+")
         self.served: dict[str, float] = {}      # when each client has begun the last request that was answered
         self.unfinished = ""

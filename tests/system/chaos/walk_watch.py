@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""walk_watch.py: writes into a walk's history what the nodes do, as their files show it. It looks from outside, so it
+"""walk_watch.py: writes into a walk's history what the nodes do, as their files show it. It polls from outside, so it
 sees nodes that are cut off or paused, and the fencer's log outlives the reset that its history does not."""
 import contextlib, os, re, threading, time
 import xml.etree.ElementTree as ET

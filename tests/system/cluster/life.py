@@ -47,7 +47,7 @@ class Life(Cluster):
         return self.wait(f"node{k} says {reason}: {' '.join(words)}", says, 40)["text"]
 
     def disk(self, k):
-        """A node's folder of databases, as the host sees it."""
+        """A node's directory of databases, as the host sees it."""
         return f"{base.SANDBOX}/nodes/node{k}{DIR}"
 
     def corosync_conf(self, change, *numbers):

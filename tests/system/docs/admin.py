@@ -163,7 +163,7 @@ def edit_nodelist(c, host):
 
 
 def change_example(c, host, name):
-    """As the example says for a filesystem without DLM, which a sandbox cannot have: its nodes share a folder."""
+    """As the example says for a filesystem without DLM, which a sandbox cannot have: its nodes share a directory."""
     path = c.path(host, "/tmp/" + name)
     text = base.read(path)
     dlm = re.search(r"^(?:primitive|pcs -f \S+ resource create) p_dlm .*?[^\\]\n", text, re.M | re.S).group()

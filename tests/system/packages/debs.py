@@ -4,7 +4,7 @@
 A fresh Debian builds them from the files that git knows, with what they declare to need, by the commands that
 doc/install.md has. That includes `make check`. They are kept until one of the files changes that it may use.
 
-$COTDB_PACKAGES: a folder with packages that are to be tested instead.
+$COTDB_PACKAGES: a directory with packages that are to be tested instead.
 """
 # reads: PRODUCT debian/*
 import glob
@@ -57,7 +57,7 @@ def build(release: str, names: list[str], directory: str) -> None:
 
 
 def copy(release: str, to: str) -> None:
-    """The packages of the sources as they are, into that folder"""
+    """The packages of the sources as they are, into that directory"""
     def copy_from(directory: str) -> None:
         for package in glob.glob(glob.escape(directory) + "/*.deb"):
             shutil.copy(package, to)

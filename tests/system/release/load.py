@@ -3,7 +3,7 @@
 
 On each node there are some of tests/system/chaos (crew.c), which use volatile records and commit to a persistent
 database, and write down what they see. Beside them the ctdb command stores random bytes in another persistent
-database (writer), and each value that it was told is stored is kept in a file."""
+database (writer), and each acknowledged value is kept in a file."""
 import os
 import re
 

@@ -30,7 +30,7 @@ from smb_files import HEADER, Files, must, smb3
 AT_ONCE = 12
 SUBDIRECTORY = "desktops"           # the files are not in the root, so that no notification is due
 COMMON = SUBDIRECTORY + "\\common"
-CHANGE_NOTIFY, NAMES = 15, 3        # of files and folders: [MS-SMB2] 2.2.35
+CHANGE_NOTIFY, NAMES = 15, 3        # of files and directories: [MS-SMB2] 2.2.35
 NOTIFY_CLEANUP = 0x10B
 OPEN_ROOT = smb3.CREATE, files.create("", files.READ, files.OPEN, files.DIRECTORY)[1] + bytes(8)    # no empty buffer
 OPEN_COMMON = files.create(COMMON, files.READ)

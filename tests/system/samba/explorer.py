@@ -9,7 +9,7 @@ from harness import cotdb_status
 from smb import Samba, base, smbd
 from smb2 import DIRECTORY, OK, SHARE_ALL, Connection, sockets_outside
 
-LIST = 1        # access to a folder
+LIST = 1        # access to a directory
 USERS = 8       # of each share
 NOLOCK = "fileid:nolock_paths = .\n"
 # Users of the lost node have looked at the root, or keep it open
@@ -32,7 +32,7 @@ def configure(c: Samba, text: str) -> None:
 
 
 def browse(x: Connection, directory: str = "") -> set[str]:
-    """It stays open"""
+    """Lists the directory, and leaves it open"""
     assert x.open(directory, SHARE_ALL, LIST, DIRECTORY) == OK
     status, entries = x.smb.entries(x.file)
     assert status == OK, hex(status)

@@ -11,7 +11,7 @@ from smb2 import DIRECTORY, OK, SHARE_ALL, SHARING_VIOLATION, Connection, socket
 
 SURVIVORS, LOST = (1, 2), 3
 HELD = 12       # files; the lost node is the lmaster of a third of them
-LIST = 1        # access to a folder
+LIST = 1        # access to a directory
 KINDS = "logins", "new_files", "shared_files"
 PACE_S = 0.05
 

@@ -14,7 +14,7 @@ import torture
 NODES = 3       # the tests count on it: they take the nodes in turn, and must not come back to the one that is stopped
 CONTENDED = "smb2.persistent-open-reconnect-contended.reconnect-contended"
 STOPPING = ["smb2.persistent-open-failover.failover-reconnect", CONTENDED + "-failover"]       # they have to run alone
-# The first one gets the first share, whose folder it expects in the shares so and ca_so, too
+# The first one gets the first share, whose directory it expects in the shares so and ca_so, too
 SUITES = ["smb2.persistent-open", CONTENDED, CONTENDED + "-two", CONTENDED + "-oplock", CONTENDED + "-replay",
           "smb2.durable-v2-open.persistent-open-oplock", "smb2.durable-v2-open.persistent-open-lease", *STOPPING]
 
@@ -49,7 +49,7 @@ def on_cotdb(c, verb, k, done):
         c.sandbox("start", f"node{k}")
         c.wait_active(seconds=15)
         c.sh(k, "mkdir -p /run/samba && smbd -D && winbindd -D")
-        # No listing: the client that waits for this has the share's folder open for deletion, which rules one out
+        # No listing: the client that waits for this has the share's directory open for deletion, which rules one out
         c.wait("its smbd answers", lambda: c.smbclient(k, "quit").returncode == 0, 10, 0.2)
         done()
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""smb_files.py: files and folders through the sandbox's SMB client (smb3.py), with compound requests ([MS-SMB2]
+"""smb_files.py: files and directories through the sandbox's SMB client (smb3.py), with compound requests ([MS-SMB2]
 3.2.4.1.4). The functions make requests, and Files.ask() sends them."""
 import hashlib
 import os
@@ -140,7 +140,7 @@ class Files(smb3.Connection):
         return data
 
     def entries(self, directory: str) -> list[tuple[str, bool]]:
-        """Each name, and whether it is a folder"""
+        """Each name, and whether it is a directory"""
         handle, found = self.must_open(directory, READ), []
         while (status := self.ask(find(handle, "*"))) != NO_MORE_FILES:
             must(status, directory)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""users.py: work as users do it, for load.py. Each class prepares a folder, does one lap of its work for each call of
-lap(), which returns the number of operations, and removes the folder in end().
+"""users.py: work as users do it, for load.py. Each class prepares a directory, does one lap of its work for each call
+of lap(), which returns the number of operations, and removes the directory in end().
 
 The operations of a lap differ much in cost, so only rates of whole laps can be compared."""
 import itertools
@@ -34,7 +34,7 @@ class Office(User):
     The trace is of SMB1, where a request can name a path. Here that becomes a compound of open, request and close.
     Flushes are left out, since they would measure the disk. The trace has no oplocks, so none are requested."""
 
-    # The trace makes its folder, fills it, and then repeats nearly the same work 129 times
+    # The trace makes its directory, fills it, and then repeats nearly the same work 129 times
     DIRECTORY_LINES, FILL_LINES, LAP_LINES = 4, 596, 3547
     ROOT = "\\clients\\client1"
     STATUS = {"NT_STATUS_OK": 0, "NT_STATUS_NO_SUCH_FILE": 0xC000000F, "NT_STATUS_OBJECT_NAME_NOT_FOUND": 0xC0000034,
@@ -105,7 +105,7 @@ class Office(User):
 
 
 class Tree(User):
-    """Copies a source tree into a new folder, then lists it and reads it back. An operation is one file, both ways.
+    """Copies a source tree into a new directory, then lists it and reads it back. An operation is one file, both ways.
     Both opens of a file request a lease, with the same key. The tree is made up, and always the same."""
 
     DIRECTORIES, FILES, MEDIAN_BYTES = 10, 15, 5000

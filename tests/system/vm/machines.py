@@ -3,7 +3,7 @@
 
 qemu.py boots a machine. The process that owns the machines moves into a new network namespace with two bridges: the
 cluster's network, which can be cut, and one for commands, which always works. Disks are files without names, and each
-machine ends with its owner. So however the owner ends, only the lab's folder is left.
+machine ends with its owner. So however the owner ends, only the lab's directory is left.
 """
 import ctypes
 import json

@@ -68,7 +68,7 @@ def apt_options(release: str, directory: str) -> list[str]:
 
 
 def unpack(packages: Sequence[str], root: str, apt: Sequence[str] = ()) -> None:
-    """Unpack Debian packages into a folder that can be laid over /. If they were installed, the host would use their
+    """Unpack Debian packages into a directory that can be laid over /. If they were installed, the host would use their
     kernel, services or policies at its next boot."""
     with tempfile.TemporaryDirectory() as tmp:
         output("apt-get", *apt, "-q", "download", *packages, cwd=tmp)
@@ -82,7 +82,7 @@ def unpack(packages: Sequence[str], root: str, apt: Sequence[str] = ()) -> None:
 
 def unpacked(packages: Sequence[str], finish: Callable[[str], None] = lambda root: None, recipe: str = "",
              apt: Sequence[str] = ()) -> str:
-    """A folder with these packages, which is kept. It is made anew for another `recipe` or release of the host."""
+    """A directory with these packages, which is kept. It is made anew for another `recipe` or release of the host."""
     key = zlib.crc32(" ".join([*packages, recipe]).encode())
     directory = f"{CACHE}/vm-{platform.freedesktop_os_release()['VERSION_CODENAME']}-{key:08x}"
     os.makedirs(CACHE, exist_ok=True)
@@ -117,7 +117,7 @@ def boot_files_make(root: str) -> None:
 
 
 def kernel(metapackage: str = "linux-image-amd64", release: str = "") -> str:
-    """The folder of the kernel that this package depends on, by default in the host's release. Its modules are in
+    """The directory of the kernel that this package depends on, by default in the host's release. Its modules are in
     usr/lib/modules."""
     if platform.machine() != "x86_64":
         raise CannotStart("the machines run the host's programs, and this is no x86-64")
@@ -143,10 +143,10 @@ def boot(kernel: str, init: str, console: IO | int, *, root: str = "", layers: S
 
     root        a disk with ext4 to be its /. By default that is the host's /, read-only. The machine caches those
                 files, so it may miss later changes.
-    layers      folders to lay over the host's /, the highest first. With a list, even an empty one, the kernel's
+    layers      directories to lay over the host's /, the highest first. With a list, even an empty one, the kernel's
                 modules are there too, and the machine can change all files in its own memory.
     words       for the kernel's command line; init gets NAME=VALUE as a variable
-    folders     tag: a folder of the host that the machine can write to, after `mount -t 9p TAG PLACE`
+    directories tag: a directory of the host that the machine can write to, after `mount -t 9p TAG PLACE`
     disks       descriptors of the files that are /dev/vda, /dev/vdb...; other machines may have them too
     taps        name: MAC address, for eth0, eth1...
     may_reboot  otherwise a reboot or a panic switches it off

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""server_disk.py: the disk of a machine with systemd: a Debian 13 as apt leaves it, and cotdb's packages in a folder.
+"""server_disk.py: the disk of a machine with systemd: a Debian 13 as apt leaves it, and cotdb's packages in a
+directory.
 
 An emulated machine is slow, so what cotdb depends on is installed outside. No service was started by that;
 the first boot starts all that Debian has enabled.
@@ -25,7 +26,7 @@ MASKED = """getty.target logd.service apt-daily.timer apt-daily-upgrade.timer dp
     systemd-hwdb-update.service systemd-journal-catalog-update.service sbd_remote.service"""
 
 # Runs in the Debian, which has the lab's files below /tmp/lab. The admin has given root a key for ssh. apt knows
-# only the folder /srv/packages, where the installed builds of Samba are, too.
+# only the directory /srv/packages, where the installed builds of Samba are, too.
 PREPARE = f"""
 cp -r /tmp/lab/guest/systemd/. /
 install -D -t {TOOLS} /tmp/lab/guest/server.py /tmp/lab/guest/terminal.py /tmp/lab/guest/cibadmin
@@ -68,7 +69,7 @@ mkfs.ext4 -q -d /tmp/root -E lazy_itable_init=0 /tmp/lab/out/disk {SIZE}
 
 
 def image_make(directory: str) -> str:
-    """The file of the disk, in this folder."""
+    """The file of the disk, in this directory."""
     os.mkdir(directory + "/debs")
     debs.copy(RELEASE, directory + "/debs")
     places = {"guest": HERE + "/guest", "packages": directory + "/debs",

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * facts.c: facts serving|troubled|down: prints the facts of `cotdb health` as the real code writes and gathers them:
- * the engine's status, the supervisor's, and the survey of the file "cib". Runs in a folder of its own, which it
+ * the engine's status, the supervisor's, and the survey of the file "cib". Runs in a directory of its own, which it
  * fills. All that would ask this machine's cluster is replaced here.
  */
 #include "config.h"

@@ -5,7 +5,7 @@
 
 #include <stdbool.h>
 
-/* An engine on the socket "socket", with its files in the current folder. Closes ready_fd when it listens. */
+/* An engine on the socket "socket", with its files in the current directory. Closes ready_fd when it listens. */
 _Noreturn void facts_engine_serve(bool is_troubled, int ready_fd);
 
 #endif

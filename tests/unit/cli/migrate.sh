@@ -18,7 +18,7 @@ not_run() {
 	is_complete=false
 }
 
-# new_config NAME: an empty folder for a configuration
+# new_config NAME: an empty directory for a configuration
 new_config() {
 	config=$dir/$1/ctdb
 	mkdir -p "$config"

@@ -22,7 +22,7 @@
 
 static char directory[] = "/tmp/cotdb-systemd-XXXXXX";
 
-/* What `systemctl enable` and `mask` make; target: below folder if it is no path */
+/* What `systemctl enable` and `mask` make; target: below directory if it is no path */
 static void link_to(const char *target, const char *name)
 {
 	char is[128], path[128];

@@ -387,7 +387,7 @@ static void test_newer(void **state)
 	assert_false(migrate_copy_is_newer(&new, &new));
 }
 
-/* In a folder of its own, which is the current one meanwhile */
+/* In a directory of its own, which is the current one meanwhile */
 static char directory[] = "/tmp/cotdb-test-migrate-XXXXXX", *before;
 
 static int directory_enter(void **state)
@@ -416,7 +416,7 @@ static void file_make(const char *path, const void *p, size_t len)
 	assert_int_equal(fclose(file), 0);
 }
 
-/* Wherever it is looked for later, a file in the current folder is that one */
+/* Wherever it is looked for later, a file in the current directory is that one */
 static void test_copy_here(void **state)
 {
 	struct migrate_copies c = { .n = 0 };

@@ -426,7 +426,7 @@ static void no_plan_is_made_without_memory(void **state)
 
 /* ---- ctdbd's files ---- */
 
-/* The newest replica may be in a folder that cannot be listed */
+/* The newest replica may be in a directory that cannot be listed */
 static void ctdbd_s_files_are_found(void **state)
 {
 	struct migrate_copies c = { .n = 0 };

@@ -228,8 +228,8 @@ static int loss_confirm(struct tool *t, json *loss)
 struct request {
 	json *agreed;
 	uint64_t sent_ms;	 /* 0: not yet */
-	uint64_t generation;	 /* in which it was sent last; only a later one makes it durable */
-	unsigned int damaged_ms; /* for which nothing but damage has been left */
+	uint64_t generation;	 /* of the last request; only a later generation makes it durable */
+	unsigned int damaged_ms; /* time for which only damaged databases have been left */
 };
 
 static int request_send(struct tool *t, json *loss)
@@ -243,7 +243,7 @@ static int request_send(struct tool *t, json *loss)
 	return code == TOOL_EXIT_OK ? TOOL_CONTINUE : code;
 }
 
-/* TOOL_CONTINUE, or the exit code */
+/* Returns TOOL_CONTINUE, or the exit code */
 static int request_step(struct tool *t, struct request *r, json *status, json *loss)
 {
 	uint64_t generation = field_number(status, "generation", 0);

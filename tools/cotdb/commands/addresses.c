@@ -20,7 +20,7 @@ static bool is_silent(struct json_object *node)
 	       !field_bool(node, "tells_addresses", false);
 }
 
-/* A node that does not say what it has may have an address that nobody else has */
+/* A node that does not report its addresses may hold one that no other node has */
 static const char *nowhere(struct json_object *status)
 {
 	for (size_t i = 0; i < field_count(status, "nodes"); i++)
@@ -42,7 +42,7 @@ static void print_silent(struct json_object *status, FILE *out)
 	}
 }
 
-/* A line for each address and node: there is none while all is well */
+/* Prints a line for each address and node without a link */
 static void print_no_link(struct json_object *status, FILE *out)
 {
 	for (size_t i = 0; i < field_count(status, "addresses"); i++) {
@@ -108,7 +108,7 @@ static bool is_listed(struct json_object *list, uint64_t pnn)
 	return false;
 }
 
-/* Of those that Pacemaker moves */
+/* Counts only the addresses that Pacemaker moves */
 static size_t addresses_count(struct json_object *status, uint64_t pnn)
 {
 	size_t n = 0;
@@ -118,7 +118,7 @@ static size_t addresses_count(struct json_object *status, uint64_t pnn)
 	return n;
 }
 
-/* Whether it could take an address from a node that has at least two more */
+/* Whether the node could take an address from a node that has at least two more */
 static bool has_too_few(struct json_object *status, struct json_object *node)
 {
 	uint64_t pnn = field_number(node, "pnn", UINT64_MAX);

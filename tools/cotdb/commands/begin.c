@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* begin.c: cotdb begin: a first start goes on without the nodes that it waits for */
+/* begin.c: cotdb begin: lets a first start continue without the nodes that it waits for */
 #include "commands.h"
 
 #include <unistd.h>

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * confirm_off.c: cotdb confirm-off NODE: for a node that is waited for and that Pacemaker
- * cannot fence, mostly because it was taken out of the cluster. The engine judges whether it may be
- * so.
+ * cannot fence, mostly because it was taken out of the cluster. The engine checks whether that is plausible.
  */
 #include "commands.h"
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* db.c: cotdb db list, keep and remove: which databases there are, and which copies of them
- */
+/* db.c: cotdb db list, keep and remove: the databases and their saved files */
 #include "commands.h"
 
 #include <errno.h>
@@ -26,8 +25,8 @@ static void add_count(struct json_object *to, const char *name, size_t n)
 	json_object_object_add(to, name, json_object_new_uint64(n));
 }
 
-/* Adds to a copy of the status what only a look into it tells: records, and how they differ from
- * what is served */
+/* Reads a saved file, and adds to its entry in the status the number of records and how they differ from the live
+ * database */
 static void copy_inspect(struct tool *t, struct json_object *status, struct json_object *copy)
 {
 	const char *database = field_text(copy, "database", ""),
@@ -54,7 +53,7 @@ static void copy_inspect(struct tool *t, struct json_object *status, struct json
 		add_count(copy, "only_served", d.only_b);
 		add_count(copy, "different", d.other);
 	}
-	cotdb_close(h); /* and its file, which a process can have open once */
+	cotdb_close(h); /* closes the database too, which a process can open only once */
 	content_free(&served);
 	content_free(&c);
 }
@@ -138,7 +137,7 @@ static int decided_print(struct tool *t, const struct db_source *s, const char *
 	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 }
 
-/* A copy that was kept, and nothing else: neither a database that is in use nor a backup */
+/* Finds a saved file. A database in use or a backup does not count. */
 static int copy_find(struct tool *t, struct db_source *s)
 {
 	struct db_args a;

@@ -50,8 +50,9 @@ struct run {
 
 /* ---- which databases ---- */
 
-/* The daemon opens the files NAME.tdb.PNN when it starts (store_find_persistent()). One that was copied there since,
- * or has another name, it does not know until a client attaches it; a history shows that the latter is a database. */
+/* The daemon opens the files NAME.tdb.PNN when it starts (store_find_persistent()). It does not know a file that was
+ * copied there later, or has another name, until a client attaches it. In the latter case, a history file shows that it
+ * is a database. */
 static void file_check(struct run *r, DIR *dir, const char *file)
 {
 	char *suffix = text_format(".%s", field_text(r->status, "node.pnn", "?"));
@@ -127,7 +128,8 @@ static int databases_find(struct run *r)
 
 /* ---- Samba's configuration ---- */
 
-/* What the node publishes has the parameter config of smbd's resource. The caller's to put; NULL: no answer. */
+/* Asks for the node's published facts, which include the parameter config of smbd's resource. The caller puts the
+ * result; NULL: no answer. */
 static json *serving_ask(struct tool *t)
 {
 	struct cotdb_control question = { .opcode = COTDB_CONTROL_SERVING };
@@ -182,7 +184,7 @@ static int write_fail(struct run *r, int error)
 			 strerror(-error));
 }
 
-/* A node leaves the cluster when a file system of its daemon fills up, and comes back only with twice what it needs
+/* A node leaves the cluster when a filesystem of its daemon fills up, and comes back only with twice what it needs
  * (daemon/common/space.h) */
 static int space_check(struct run *r, uint64_t len_bytes)
 {
@@ -272,7 +274,7 @@ static int databases_write(struct run *r)
 	return rc == 0 ? 0 : write_fail(r, rc);
 }
 
-/* From the disk, not from the cache, and as a restore will read it */
+/* Reads the backup as a restore would, from the disk and not from the cache */
 static int backup_verify(struct run *r)
 {
 	(void)posix_fadvise(r->target.fd, 0, 0, POSIX_FADV_DONTNEED);
@@ -335,7 +337,7 @@ static int backup_print(const struct run *r)
 	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 }
 
-/* *keep 0: all */
+/* *keep is 0 if all backups are to be kept */
 static int arguments_read(struct tool *t, size_t *keep)
 {
 	const char *text = t->option[TOOL_OPTION_keep];

@@ -1,11 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * db_restore.c: cotdb db restore: brings a copy or backup back, on all nodes, in one commit for each database.
+ * db_restore.c: cotdb db restore: restores a saved file or a backup on all nodes, in one commit for each database.
  *
  * A database that is served is changed by one transaction, as Samba does it: its processes wait
- * meanwhile, and no commit of theirs is lost. What is there before is first written to a copy of
- * its own. One of which no node has a good file has nobody who uses it: the daemon takes a whole
- * content for it, and the damaged files are moved aside.
+ * meanwhile, and no commit of theirs is lost. The previous records are first written to a saved file. If no node has a
+ * good file of a database, nobody is using it: the daemon then replaces all its records, and saves the damaged files.
  */
 #include "commands.h"
 
@@ -50,7 +49,7 @@ struct restore {
 	struct content served, related[RELATED_MAX];
 	struct plan plan;
 	struct cotdb *h;
-	char kept[SAVE_PATH_SIZE]; /* the copy of what was there before; "": none */
+	char kept[SAVE_PATH_SIZE]; /* saved file with the previous records; "": none */
 	bool
 	    has_begun; /* a lost database is served again, but only begun_n of its records are back */
 	size_t begun_n;
@@ -82,8 +81,8 @@ static int copy_record(void *arg, const struct cotdb_record *r)
 										      : tdb_rc(arg);
 }
 
-/* Under another name until it is whole, and on the disk when this returns. One restore of a database writes at a time,
- * so what has that name already was left by one that was killed. */
+/* Writes the saved file under a temporary name until it is complete, and syncs it. Only one restore of a database
+ * writes at a time, so an existing file of that name was left by a restore that was killed. */
 static int copy_write(struct restore *r, struct cotdb_db *db, const char *path)
 {
 	char part[4200];
@@ -100,10 +99,10 @@ static int copy_write(struct restore *r, struct cotdb_db *db, const char *path)
 	rc = tdb_transaction_start(tdb) == 0 ? cotdb_each(db, copy_record, tdb) : tdb_rc(tdb);
 	if (rc == 0 && tdb_transaction_commit(tdb) != 0)
 		rc = tdb_rc(tdb);
-	/* who restores knows of it */
+	/* The admin who restores already knows about this file */
 	if (rc == 0 && fchmod(tdb_fd(tdb), S_IRUSR) != 0)
 		rc = -errno;
-	if (rc == 0 && fsync(tdb_fd(tdb)) != 0) /* libtdb would ignore a failure of its last one */
+	if (rc == 0 && fsync(tdb_fd(tdb)) != 0) /* libtdb would ignore a failure of its last sync */
 		rc = -errno;
 	(void)tdb_close(tdb);
 	if (rc == 0)
@@ -113,7 +112,7 @@ static int copy_write(struct restore *r, struct cotdb_db *db, const char *path)
 	return rc;
 }
 
-/* 0, or the exit code of what was reported */
+/* Returns 0, or the exit code of the reported error */
 static int copy_keep(struct restore *r, struct cotdb_db *db)
 {
 	const char *path =
@@ -134,8 +133,8 @@ static int copy_keep(struct restore *r, struct cotdb_db *db)
 
 /* ---- a database that is served ---- */
 
-/* Of a commit that has not happened: the copy has only what is served, unless somebody else has
- * changed it */
+/* Removes the saved file after a commit that has not happened. It only duplicates the live database, unless somebody
+ * else has changed that. */
 static void copy_drop(const struct restore *r, struct cotdb_db *db)
 {
 	struct content now = { .n = 0 };
@@ -253,7 +252,7 @@ static int size_check(struct restore *r)
 	return limit_check(r, r->source->content.database, r->plan.bytes, r->plan.bytes_now);
 }
 
-/* For a database that is not there, before it is made */
+/* Checks the size for a new database, before it is created */
 static int size_check_new(struct restore *r)
 {
 	const struct content nothing = { .n = 0 };
@@ -326,13 +325,13 @@ static int restore_served(struct restore *r)
 
 /* ---- one that no node has a good file of ---- */
 
-/* Whether a database in that state can take this restore; 0, or the exit code of what was reported */
+/* Whether a database in that state can take this restore; 0, or the exit code of the reported error */
 static int state_check(struct restore *r, const char *database)
 {
 	struct json_object *status = r->source->status;
 
 	if (db_state(status, database) == NULL)
-		return 0; /* one that nobody has attached yet is made */
+		return 0; /* a database that nobody has attached yet is created */
 	if (!db_is_lost(status, database) || db_is_awaited(status, database))
 		return db_is_served(r->t, status, database);
 	if (is_of_all(r))
@@ -358,7 +357,7 @@ static int restore_lost(struct restore *r)
 		return code;
 	r->has_begun = true;
 	r->begun_n = r->plan.first_n;
-	code = restore_served(r); /* it is, now */
+	code = restore_served(r); /* it is served now */
 	r->plan.added += r->begun_n;
 	return code;
 }
@@ -425,7 +424,7 @@ static void restore_json(const struct restore *r, struct json_object *answer)
 	json_object_object_add(answer, "skipped", skipped);
 }
 
-/* All that the copy has is served now, or is outdated: it needs no more warning */
+/* Whether each record of the saved file is now served or outdated, so that the file needs no more warning */
 static bool copy_is_settled(const struct restore *r)
 {
 	if (r->args.only_n > 0)
@@ -472,7 +471,7 @@ static const char *restore_why_unasked(const struct db_args *a, const struct db_
 	return NULL;
 }
 
-/* It would be made as a persistent one: smbd could not attach it, or would share no locks */
+/* A volatile database would be created as a persistent one: smbd could not attach it, or would share no locks */
 static int volatile_fail(struct tool *t, const struct db_source *s)
 {
 	return tool_fail(t, TOOL_EXIT_FAILED,
@@ -522,7 +521,7 @@ static void restore_end(struct restore *r)
 		content_free(&r->related[i]);
 }
 
-/* By headers and lengths alone, before gigabytes are read */
+/* Checks by headers and lengths alone, before gigabytes are read */
 static int restore_check(struct tool *t, const struct db_args *a, const struct db_source *s)
 {
 	struct restore r = { .t = t, .args = *a, .source = s };

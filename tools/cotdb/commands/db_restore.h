@@ -8,11 +8,11 @@
 
 struct db_restored {
 	size_t added, replaced, deleted;
-	char kept[SAVE_PATH_SIZE]; /* the copy of what was there before; "": there was nothing */
+	char kept[SAVE_PATH_SIZE]; /* saved file with the previous records; "": there were none */
 };
 
-/* Brings a copy or backup back, on all nodes in one commit; prints nothing but failures. 0, or the exit
- * code of what was reported */
+/* Restores a saved file or a backup on all nodes in one commit; prints nothing but failures. Returns 0, or the exit
+ * code of the reported error. */
 int db_restore(struct tool *t, const struct db_args *a, struct db_restored *done);
 
 #endif

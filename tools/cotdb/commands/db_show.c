@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* db_show.c: cotdb db show and diff: what is in a copy, and how it differs from what is
- * served */
+/* db_show.c: cotdb db show and diff: the records in a file, and how they differ from the live database */
 #include "commands.h"
 
 #include <inttypes.h>
@@ -16,7 +15,7 @@
 #include "tools/cotdb/output/table.h"
 
 #define KEY_TEXT_SIZE	1024
-#define VALUE_TEXT_SIZE 256 /* of a line; JSON has all */
+#define VALUE_TEXT_SIZE 256 /* limit in text output; JSON has the whole value */
 #define NAMES_SHOWN	8
 #define KINDS_SHOWN	64
 
@@ -149,8 +148,8 @@ struct diff {
 	const struct db_args *args;
 	const char *database;
 	enum db_kind db_kind;
-	bool is_partial;       /* what is served */
-	size_t empty_mappings; /* in what is served */
+	bool is_partial;       /* the live database is partial */
+	size_t empty_mappings; /* in the live database */
 	struct item {
 		enum where where;
 		const struct content_record *record;
@@ -160,12 +159,12 @@ struct diff {
 		const char *kind;
 		enum where where;
 		size_t n;
-		char names[512]; /* of the first ones */
+		char names[512]; /* of the first records */
 	} kind[KINDS_SHOWN];
 	size_t kinds;
 };
 
-/* For the summary: how many of what kind, and the first ones' names */
+/* Counts the records of each kind for the summary, and keeps the first names */
 static void diff_count(struct diff *d, enum where where, const struct meaning *m)
 {
 	struct kind *k = d->kind;

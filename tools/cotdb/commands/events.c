@@ -87,7 +87,7 @@ static void event_print(const struct timeline_event *e)
 
 /* ---- all ---- */
 
-/* Prints those that were not printed yet, or adds them to a list. False: stdout does not take them */
+/* Prints the events that were not printed yet, or adds them to a list. False: stdout cannot be written. */
 static bool news_print(const struct tool *t, struct timeline *all, time_t since, json *list)
 {
 	for (struct timeline_event *e = all->of; e != NULL && e < all->of + all->n; e++) {
@@ -104,7 +104,7 @@ static bool news_print(const struct tool *t, struct timeline *all, time_t since,
 	return fflush(stdout) == 0 && !ferror(stdout);
 }
 
-/* Of the nodes that are not in told */
+/* Prints the missing nodes that are not in `reported` */
 static void missing_print(json *missing, json *reported)
 {
 	for (size_t i = 0; i < json_object_array_length(missing); i++) {

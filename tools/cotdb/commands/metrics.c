@@ -27,7 +27,7 @@ struct subject {
 };
 
 /* A list of the status or of health's report, and the labels of its elements with their fields. Prometheus takes no series twice, but two
- * nodes may have one name, or two options one folder: the second label tells them apart. */
+ * nodes may have one name, or two options one directory: the second label tells them apart. */
 struct list {
 	const char *name;
 	const char *label[2], *field[2];

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * migrate_back.c: cotdb migrate --back: the persistent databases as files of `ctdb backupdb`, which `ctdb
- * restoredb` of any ctdbd since 4.9 takes. Each is read back, and compared with what is served. One that cannot be
- * saved does not keep the others: who goes back may do so because of it.
+ * restoredb` of any ctdbd since 4.9 takes. Each is read back, and compared with what is served. A database that cannot
+ * be saved does not stop the others, since it may be the reason for going back.
  *
  * ctdbd's recovery takes a persistent database from the node that has the highest sequence number
- * (collect_highseqnum_db_send() in ctdb/server/ctdb_recovery_helper.c). A node that was off during the restore has the
- * file of before cotdb, with a number that cotdb did not go on from. So the number here is the time, which no count of
- * commits has reached.
+ * (collect_highseqnum_db_send() in ctdb/server/ctdb_recovery_helper.c). A node that was off during the restore has its
+ * file from before cotdb, with a number from which cotdb did not continue. So the number here is the time, which no
+ * count of commits has reached.
  */
 #include "commands.h"
 
@@ -31,7 +31,7 @@
 #include "lib/shell_word.h"
 #include "tools/common/progress.h"
 
-#define BACK_MS 600000U /* for all of them */
+#define BACK_MS 600000U /* timeout for all databases together */
 
 /* ---- the file ---- */
 
@@ -87,7 +87,7 @@ static int file_put(void *arg, const void *p, size_t len)
 	return fd_write(f->fd, p, len);
 }
 
-/* On the disk when this returns 0 */
+/* The file has been synced when this returns 0 */
 static int file_write(struct file *f, const char *path)
 {
 	const struct backup_write w = { f->c->database, (uint64_t)time(NULL),
@@ -95,7 +95,7 @@ static int file_write(struct file *f, const char *path)
 					file_put,	f };
 	int rc;
 
-	f->fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600); /* passwords */
+	f->fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600); /* it holds passwords */
 	if (f->fd < 0)
 		return -errno;
 	rc = backup_write(&w);
@@ -114,7 +114,7 @@ struct back {
 	struct tool *t;
 	const char *directory;
 	struct json_object *status, *databases, *failed;
-	int code; /* of the first one that failed */
+	int code; /* exit code of the first failure */
 };
 
 static int content_write(struct back *b, const struct content *c)
@@ -180,7 +180,7 @@ static int database_write(struct back *b, const char *database)
 	return code;
 }
 
-/* What is told of one that is not in the folder */
+/* Writes one database, and reports it if it does not end up in the directory */
 static void database_try(struct back *b, const char *database)
 {
 	struct tool_failure failure = { .code = 0 };

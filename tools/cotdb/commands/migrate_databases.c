@@ -2,10 +2,10 @@
 /*
  * migrate_databases.c: cotdb migrate --databases: brings ctdbd's persistent databases into the running cluster.
  *
- * Of several copies of a database the one is taken that ctdbd would go on with. It goes the way of `cotdb db restore`,
- * and what is there before is kept. Then what is served is compared with the file, record by record. What is there
- * already is passed over, and what an interruption has left partial (db/restore_commit.c) is gone on with, so the
- * command can be repeated. One that cannot be brought does not keep the others.
+ * If a database has several copies, the one that ctdbd would choose is taken. It is imported as by `cotdb db restore`,
+ * which saves the previous records. Then the live database is compared with the file, record by record. A database that
+ * has been imported is skipped, and an interrupted import (db/restore_commit.c) is continued, so the command can be
+ * repeated. A database that fails does not stop the others.
  */
 #include "commands.h"
 
@@ -24,20 +24,20 @@
 #include "tools/common/text_list.h"
 
 #define CTDB_PERSISTENT_DIR "/var/lib/ctdb/persistent"
-#define MIGRATE_MS	    600000U /* for all of them */
-#define MANY		    10000U  /* records: more take a moment, and are told before */
+#define MIGRATE_MS	    600000U /* timeout for all databases together */
+#define MANY		    10000U  /* more records take a moment, so they are announced */
 
 struct run {
 	struct tool *t;
 	struct json_object *status, *databases;
 	bool may_replace;
 	size_t refused, unreadable;
-	char **failed; /* names of databases that were not brought */
+	char **failed; /* names of the databases that were not imported */
 	size_t failed_n;
-	int code; /* of the first one */
+	int code; /* exit code of the first failure */
 };
 
-/* What is told of one database */
+/* The report about one database */
 struct report {
 	struct json_object *object, *notes;
 };
@@ -82,7 +82,8 @@ static void copy_compare(struct run *r, struct report *to, const struct migrate_
 	     d.other, is_older ? "" : "; see cotdb db diff");
 }
 
-/* The newest of n copies in *best, and its index; n when one cannot be read: it may be the newest */
+/* Reads the newest of n copies into *best, and returns its index. Returns n if a copy cannot be read, since it may be
+ * the newest. */
 static size_t copy_choose(struct run *r, struct report *to, const struct migrate_copy *copy,
 			  size_t n, struct content *best)
 {
@@ -129,21 +130,21 @@ static int served_read(struct run *r, const char *database, struct content *c)
 		rc = cotdb_attach(h, database, COTDB_DB_PERSISTENT, &db);
 	if (rc == 0)
 		rc = content_of_db(c, db);
-	cotdb_close(h); /* and its file, which a process can have open once */
+	cotdb_close(h); /* closes the database too, which a process can open only once */
 	if (rc == -EREMOTEIO)
 		return tool_fail(r->t, TOOL_EXIT_FAILED,
 				 "the daemon does not serve %s; see cotdb status", database);
 	return rc == 0 ? 0 : tool_fail_errno(r->t, rc, database);
 }
 
-/* What is served, as compared with a copy */
+/* How the live database compares with a copy */
 struct served {
 	size_t n;
 	bool is_partial;
 	struct content_difference difference;
 };
 
-/* 0, or the exit code of what was reported */
+/* Returns 0, or the exit code of the reported error */
 static int served_compare(struct run *r, const struct content *c, struct served *s)
 {
 	struct content served = { .n = 0 };
@@ -200,7 +201,7 @@ static int database_import(struct run *r, struct report *to, const struct migrat
 	char text[200];
 	int code = 0;
 
-	/* of one that is damaged on all nodes nothing is served; one that is new is made by this */
+	/* A database that is damaged on all nodes is not served. A new one is created by this comparison. */
 	if (!db_is_lost(r->status, c->database)) {
 		code = state != NULL ? db_is_served(r->t, r->status, c->database) : 0;
 		if (code == 0)
@@ -315,7 +316,7 @@ static int copies_read(struct run *r, struct migrate_copies *copies)
 			 copies->skipped_n > 0 ? copies->skipped[0] : "");
 }
 
-/* Which databases were not brought, and what helps; the caller's to free() */
+/* Names the databases that were not imported, and the fix. The caller frees the result. */
 static char *failed_text(const struct run *r)
 {
 	char *text = NULL;

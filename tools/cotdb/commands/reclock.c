@@ -41,7 +41,7 @@ static const char *leader_name(const struct test *t)
 	return field_text(t->status, "leader.name", "?");
 }
 
-/* 0, or -errno */
+/* Returns 0 or -errno */
 static int status_renew(struct test *t, uint32_t pnn, json **status)
 {
 	unsigned int left_ms = tool_left_ms(t->tool);
@@ -54,7 +54,7 @@ static int status_renew(struct test *t, uint32_t pnn, json **status)
 	return status_ask(t->daemon, pnn, status);
 }
 
-/* Whether that node takes it; if not, why */
+/* Returns whether that node accepts the control, and gives the reason if it does not */
 static bool control_send(struct test *t, uint32_t pnn, uint32_t opcode, char *why, size_t size)
 {
 	struct cotdb_control c = { .pnn = pnn, .opcode = opcode };
@@ -112,7 +112,7 @@ static json *try_await(struct test *t, uint32_t pnn, uint64_t timeout_ms)
 	return try;
 }
 
-/* What comes of that node's try: "recovery_lock.test" of its status */
+/* The result of that node's attempt: "recovery_lock.test" of its status */
 static json *node_try(struct test *t, uint32_t pnn)
 {
 	json *its = NULL, *try;
@@ -208,7 +208,7 @@ static int round_run(struct test *t)
 	    "the cluster changed during the test, so there is no result: run it again");
 }
 
-/* The leader may be the same again, if nobody else could take it */
+/* The leader may be the same again, if nobody else could take the lock */
 static int takeover_await(struct test *t)
 {
 	uint64_t generation = field_number(t->status, "generation", 0);

@@ -28,7 +28,7 @@
 #define SUM_LINE_SIZE	   (2 * ARCHIVE_SUM_BYTES + ARCHIVE_FILE_SIZE + 3)
 #define PLAIN		   "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"
 #define BASE64		   sodium_base64_VARIANT_ORIGINAL
-#define NUMBER_MAX	   077777777777ULL /* of a length or time in a header */
+#define NUMBER_MAX	   077777777777ULL /* largest length or time in a header */
 
 /* ---- what writer and reader both make ---- */
 
@@ -278,7 +278,7 @@ static int bytes_read(struct reader *r, void *p, size_t len)
 	return 0;
 }
 
-/* m: the member to name if the next bytes are others */
+/* m: the member to name if the next bytes differ from the expected ones */
 static int bytes_expect(struct reader *r, const void *p, size_t len, const struct archive_member *m)
 {
 	uint8_t found[sizeof(zeros)];

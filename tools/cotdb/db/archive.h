@@ -30,7 +30,7 @@ struct archive_member {
 /* smb.conf, or a file that it includes */
 struct archive_config {
 	char path[CONTENT_NAME_SIZE];
-	char *data; /* with a NUL behind it */
+	char *data; /* NUL-terminated */
 	size_t len_bytes;
 };
 
@@ -42,15 +42,15 @@ struct archive {
 	struct archive_config *config;
 	size_t n, config_n;
 
-	/* The reader's and writer's own */
+	/* Private to the reader and the writer */
 	struct archive_member manifest;
 	crypto_generichash_state hash;
 };
 
 /* *a starts zeroed, but for fd, and is the caller's until archive_free(). All return 0 or -errno. */
 
-/* To write one: set time_s and node, and archive_add() all databases. Then archive_write_begin(); for each member in
- * turn archive_member_begin(), _put() and _end(); and archive_write_end(). */
+/* To write an archive: set time_s and node, and archive_add() all databases. Then archive_write_begin(); for each
+ * member in turn archive_member_begin(), _put() and _end(); and archive_write_end(). */
 int archive_add(struct archive *a, const char *database);
 /* Before archive_write_begin(). Copies the data. */
 int archive_add_config(struct archive *a, const char *path, const void *data, size_t len_bytes);
@@ -60,7 +60,7 @@ int archive_member_put(struct archive *a, const void *p, size_t len);
 int archive_member_end(struct archive *a, struct archive_member *m);
 int archive_write_end(struct archive *a);
 
-/* Whether the file begins as one that cotdb wrote */
+/* Whether the file begins like an archive that cotdb has written */
 bool archive_is(int fd);
 
 struct archive_reading {
@@ -71,7 +71,7 @@ struct archive_reading {
 /* Reads and verifies all of the file, which may have any bytes, in bounded memory. -EBADMSG: its files are not as
  * they were written. */
 int archive_read(struct archive *a, struct archive_reading *r);
-/* As backup_open(), for a member of one that was read */
+/* Like backup_open(), for a member of an archive that has been read */
 int archive_member_open(const struct archive *a, const struct archive_member *m, struct backup *b);
 
 void archive_free(struct archive *a);

@@ -35,7 +35,7 @@ struct backup {
 	uint32_t flags;		    /* CTDB_DB_* */
 	uint32_t key_len, data_len; /* of the current record; its data begin with their header */
 
-	/* The reader's own */
+	/* Private to the reader */
 	FILE *file;
 	uint64_t file_left, buffer_left, unread; /* bytes */
 	uint64_t buffers_left, records_left;
@@ -47,7 +47,7 @@ struct backup {
 
 /* -ENOMSG: the file is something else. Call backup_close() whatever is returned. */
 int backup_open(struct backup *b, const char *path);
-/* The same for one inside another file. Borrows fd, and moves its position. */
+/* The same for a backup inside another file. Borrows fd, and moves its position. */
 int backup_open_part(struct backup *b, int fd, uint64_t offset, uint64_t len_bytes);
 /* Goes to the next record, and reads only its lengths. 1: there is one; 0: the backup has ended */
 int backup_next(struct backup *b);

@@ -3,7 +3,7 @@
  * backup_target.c: see backup_target.h.
  *
  * In a directory a backup is called cotdb-NODE-20261218T174000Z.tar, so that nodes can share one, and the order of a
- * node's names is that of time. Until it is whole, its name ends in .XXXXXX.tmp.
+ * node's names is chronological. Until it is complete, its name ends in .XXXXXX.tmp.
  */
 #include "backup_target.h"
 
@@ -81,7 +81,7 @@ static int name_in_dir(struct backup_target *b, const char *node, uint64_t time_
 	return folder_make(b->dir, 0700);
 }
 
-/* A slip must not cost a database, a device or a link */
+/* A typing mistake must not destroy a database, a device or a link */
 static bool may_replace(const char *path)
 {
 	struct stat st;
@@ -144,7 +144,7 @@ int backup_target_commit(struct backup_target *b, struct tool *t)
 	rc = dir >= 0 && fsync(dir) == 0 ? 0 : -errno;
 	if (dir >= 0)
 		(void)close(dir);
-	/* EINVAL: the file system does not sync directories */
+	/* EINVAL: the filesystem does not sync directories */
 	return rc == 0 || rc == -EINVAL ? 0 : target_fail(t, "sync", b->dir, rc);
 }
 
@@ -158,7 +158,7 @@ static bool is_surplus(const struct backup_target *b, const char *name, const ch
 	if (strncmp(name, b->prefix, len) != 0 || strcmp(path, b->path) == 0 ||
 	    lstat(path, &st) != 0 || !S_ISREG(st.st_mode))
 		return false;
-	if (fnmatch(DATED ".??????" TEMPORARY, name + len, 0) == 0) /* of a power loss */
+	if (fnmatch(DATED ".??????" TEMPORARY, name + len, 0) == 0) /* left by a power loss */
 		return st.st_mtime < time(NULL) - ABANDONED_S;
 	if (fnmatch(DATED, name + len, 0) != 0)
 		return false;

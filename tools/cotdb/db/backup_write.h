@@ -9,7 +9,7 @@
 typedef int backup_record_fn(void *arg, const struct cotdb_record *r);
 
 struct backup_write {
-	const char *database; /* the file has room for the first 63 bytes */
+	const char *database; /* the file holds only the first 63 bytes */
 	uint64_t time_s;
 	/* Calls record() for each record, as cotdb_each() does. It is called twice, first to count them. */
 	int (*each)(void *arg, backup_record_fn *record, void *record_arg);
@@ -19,8 +19,8 @@ struct backup_write {
 	void *arg;
 };
 
-/* Deleted records are left out. 0; -EAGAIN: the records were others the second time; or the first error of a function
- * above */
+/* Deleted records are left out. Returns 0; -EAGAIN if the records differed in the second pass; or the first error of a
+ * function above. */
 int backup_write(const struct backup_write *w);
 
 #endif

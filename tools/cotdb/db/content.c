@@ -3,9 +3,9 @@
  * content.c: all records of one persistent database (content.h).
  *
  * A TDB file may be damaged, cut off, or no database at all, and libtdb trusts what it maps. So it gets
- * a copy in memory, which nobody can cut off under it, and only after the daemon's own judge
- * (store_judge.c) has followed all of its lists. What an interrupted commit has left, libtdb rolls
- * back in that copy; the file stays as it is.
+ * a copy in memory, which nobody can cut off under it, and only after the daemon's own check
+ * (store_judge.c) has followed all of its lists. libtdb rolls back an interrupted commit in that copy; the file stays
+ * as it is.
  */
 #include "content.h"
 
@@ -194,7 +194,7 @@ int content_of_backup(struct content *c, struct backup *b)
 	return rc;
 }
 
-/* -ENOMSG: it is none */
+/* Returns -ENOMSG if the file is not a backup */
 static int content_of_backup_file(struct content *c, const char *path, char *why, size_t why_size)
 {
 	struct backup b;
@@ -337,7 +337,7 @@ static int content_of_tdb(struct content *c, int fd, struct slice file, char *wh
 	return rc != 0 ? rc : tdb_read_all(c, path, why, why_size);
 }
 
-/* -EBADMSG: it is no TDB file */
+/* Returns -EBADMSG if this is not a TDB file */
 static int head_read(int fd, uint8_t head[TDB_HEADER_BYTES])
 {
 	ssize_t n = pread(fd, head, TDB_HEADER_BYTES, 0);
@@ -375,7 +375,7 @@ static int file_check(int fd, size_t *len_bytes, char *why, size_t why_size)
 	if (len <= SMALL_BYTES)
 		return 0;
 	p = mmap(NULL, len, PROT_READ, MAP_SHARED, fd, 0);
-	if (p == MAP_FAILED) /* not on every filesystem; the copy is judged anyway */
+	if (p == MAP_FAILED) /* some filesystems cannot map; the copy is checked anyway */
 		return 0;
 	rc =
 	    has_rollback(slice_of(p, len)) ? 0 : file_judge(slice_of(p, len), false, why, why_size);

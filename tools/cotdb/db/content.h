@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * content.h: all records of one persistent database, from wherever they are: what the cluster
- * serves, a copy that was kept of a file (a TDB file), or a file of `ctdb backupdb`.
+ * content.h: all records of one persistent database, from wherever they are: the live database, a saved TDB file, or a
+ * file of `ctdb backupdb`.
  */
 #ifndef COTDB_CONTENT_H
 #define COTDB_CONTENT_H
@@ -36,36 +36,36 @@ struct content {
 	uint64_t newest_rsn;   /* of a file: the highest in its records' headers */
 	bool is_partial;       /* it has the record CONTENT_PARTIAL */
 	uint32_t partial_hash; /* jenkins_hash() of its value */
-	uint32_t flags;	       /* of a file: CTDB_DB_*, as it tells of the database */
+	uint32_t flags;	       /* of a file: the CTDB_DB_* flags that it shows */
 	/* Of a live database that is merged into: the next one that has ids of the same sort, or NULL. Borrowed. */
 	const struct content *related;
 };
 
-/* *c starts zeroed and is the caller's until content_free(), whatever is answered. File: any bytes
- * will do. 0, or -errno, for why a sentence without full stop. A TDB file is not changed: it is
- * read as it is at one moment. */
+/* Reads a file, which may contain any bytes. *c starts zeroed, and the caller ends it with content_free() whatever the
+ * result. Returns 0, or -errno with a sentence in `why`, without full stop. A TDB file is not changed, and is read as
+ * it is at one moment. */
 int content_of_file(struct content *c, const char *path, char *why, size_t why_size);
 /* What the headers in a TDB file say: its CTDB_DB_* flags, and the space that its records take. That is 0 if the file
  * is damaged, or not longer than harmless_bytes. 0, or -EBADMSG: it is no TDB file. */
 int content_outline_tdb(int fd, uint64_t harmless_bytes, uint32_t *flags, uint64_t *bytes);
 /* The text for an error of these functions */
 const char *content_strerror(int rc);
-/* A backup that was just opened; 0 or -errno */
+/* Reads a backup that was just opened. Returns 0 or -errno. */
 int content_of_backup(struct content *c, struct backup *b);
-/* What this node's file has, at one moment */
+/* Reads this node's replica as it is at one moment */
 int content_of_db(struct content *c, struct cotdb_db *db);
-/* Enough keys to tell the kind; the values are made up. 0 or -errno */
+/* Reads enough keys to recognise the kind; the values are made up. Returns 0 or -errno. */
 int content_sample_db(struct content *c, struct cotdb_db *db);
-/* The same of a TDB file, without a lock, as far as it can be read */
+/* Samples a TDB file in the same way, without a lock, as far as it can be read */
 void content_sample_file(struct content *c, const char *path);
 void content_free(struct content *c);
 
-/* NULL when there is none */
+/* Returns NULL if there is no such record */
 const struct content_record *content_find(const struct content *c, struct slice key);
 
-/* Empty when there is none */
+/* Returns an empty value if there is no such record */
 struct slice content_value(const struct content *c, struct slice key);
-/* The order of keys, as memcmp() answers */
+/* Compares two keys; the result is like that of memcmp() */
 int content_key_order(struct slice a, struct slice b);
 
 /* What differs between two contents, in the order of keys */

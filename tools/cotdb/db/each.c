@@ -3,8 +3,8 @@
  * each.c: see each.h.
  *
  * Whatever can be refused is refused before the first database is run: a damaged file, an unknown --database, a pattern
- * that matches nothing, and what the action's check() finds. After that, a database that fails does not keep the others.
- * One database is in memory at a time.
+ * that matches nothing, and what the action's check() finds. After that, a database that fails does not stop the
+ * others. One database is in memory at a time.
  */
 #include "each.h"
 
@@ -105,7 +105,7 @@ static int databases_choose(struct each *e)
 	return code;
 }
 
-/* Makes it the one that the source stands for; false: it is not chosen */
+/* Selects the database in the source. False: it is not among the chosen ones. */
 static bool database_enter(struct each *e, size_t i)
 {
 	if (e->is_chosen[i] && e->source.archive.n > 0)
@@ -115,7 +115,7 @@ static bool database_enter(struct each *e, size_t i)
 
 /* ---- Samba's configuration files ---- */
 
-/* They belong to each node, so what becomes of them is up to the admin */
+/* Configuration files belong to each node, so what becomes of them is up to the admin */
 static void configs_print(const struct each *e)
 {
 	const struct archive *a = &e->source.archive;
@@ -131,7 +131,7 @@ static void configs_print(const struct each *e)
 			   shell_word(a->config[i].path).text);
 }
 
-/* The one that `cotdb db show --only PATH` names, or NULL */
+/* The configuration file that `cotdb db show --only PATH` names, or NULL */
 static struct archive_config *config_named(const struct each *e)
 {
 	const struct archive *a = &e->source.archive;
@@ -144,7 +144,7 @@ static struct archive_config *config_named(const struct each *e)
 	return NULL;
 }
 
-/* Byte for byte, except to a terminal. Changes the data. */
+/* Prints the file byte for byte, except to a terminal. Changes the data. */
 static int config_show(struct archive_config *c)
 {
 	char *rest = c->data;
@@ -283,7 +283,7 @@ static int each_prepare(struct each *e)
 		code = ask_status_or_fail(e->t, &s->status);
 	if (code == 0)
 		code = databases_choose(e);
-	/* The patterns have the records read. Of many databases, they say which ones to check. */
+	/* Matching the patterns reads the records. With many databases, the matches decide which ones to check. */
 	if (code == 0 && !e->is_many)
 		code = databases_check(e);
 	if (code == 0 && e->args.only_n > 0)
@@ -301,7 +301,7 @@ static int database_run(struct each *e, json *answer)
 	return code != 0 ? code : e->action->run(e->t, &e->args, &e->source, answer);
 }
 
-/* Returns its element of the list */
+/* Returns the database's element of the list */
 static json *skipped_add(const struct each *e, json *list, const char *database, const char *why)
 {
 	json *one = json_object_new_object();
@@ -357,7 +357,7 @@ static bool archive_has(const struct archive *archive, const char *database)
 	return false;
 }
 
-/* What an admin might take for done, of the backup's databases and of the cluster's */
+/* Reports the databases of the backup and of the cluster that were skipped, and that an admin might take for done */
 static void skipped_report(const struct each *e, json *list)
 {
 	const struct db_source *s = &e->source;
@@ -382,7 +382,7 @@ static void skipped_report(const struct each *e, json *list)
 	}
 }
 
-/* At the end, where it is not overlooked */
+/* The commands are printed last, so that they are not overlooked */
 static void commands_print(json *skipped)
 {
 	size_t n = 0;
@@ -397,7 +397,7 @@ static void commands_print(json *skipped)
 	}
 }
 
-/* Only those that no node can bring back: for the others, cotdb health names the node to start */
+/* Prints only the databases that no node can bring back: for the others, cotdb health names the node to start */
 static void waiting_print(const struct each *e, json *skipped)
 {
 	size_t n = 0;

@@ -5,7 +5,7 @@
 
 #include "source.h"
 
-/* The functions return 0, or the exit code of what was reported. */
+/* The functions return 0, or the exit code of the reported error. */
 struct db_action {
 	bool needs_cluster;  /* it compares or changes live databases */
 	bool matches_live;   /* a pattern may match a record that only the live database has */

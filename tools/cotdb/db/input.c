@@ -23,7 +23,7 @@
 #include "source.h"
 #include "tools/common/tar.h"
 
-#define LAYERS_MAX  3 /* of compression */
+#define LAYERS_MAX  3 /* nested layers of compression */
 #define MAGIC(text) text, sizeof(text) - 1
 
 /* BACKUP_VERSION, a u64 in the host's byte order */
@@ -71,7 +71,7 @@ static const struct format *format_of(const struct tar_header *head, size_t len)
 	return f;
 }
 
-/* The functions that take this return 0, or the exit code of what was reported */
+/* The functions that take this struct return 0, or the exit code of the reported error */
 struct reading {
 	struct tool *t;
 	const char *path;
@@ -104,7 +104,7 @@ static int pipe_read(const struct reading *r, void *p, size_t size, size_t *len)
 	return 0;
 }
 
-/* A descriptor, or -errno. Not all filesystems have O_TMPFILE. */
+/* Returns a descriptor, or -errno. Not all filesystems have O_TMPFILE. */
 static int temporary_open(const char *dir, uint64_t *max_bytes)
 {
 	struct statvfs fs;

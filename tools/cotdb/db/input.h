@@ -11,9 +11,9 @@ struct input {
 	bool is_tar;
 };
 
-/* 0, or the exit code of what was reported. Call input_close() in either case. */
+/* Returns 0, or the exit code of the reported error. Call input_close() in either case. */
 int input_open(struct input *in, struct tool *t, const char *path);
-/* Also takes one that is zeroed */
+/* Also accepts a zeroed struct */
 void input_close(struct input *in);
 
 #endif

@@ -17,11 +17,11 @@ enum db_kind {
 
 /* The kind that explains most of its keys, and at least half of them */
 enum db_kind kind_of(const struct content *c);
-/* Of a file and the live database: the file's, if that is one of Samba's */
+/* The common kind of a file and the live database: the file's kind, if that is one of Samba's */
 enum db_kind kind_of_both(const struct content *file, const struct content *live);
 /* What Samba expects in a database of this name */
 enum db_kind kind_expected(const char *database);
-/* "users" */
+/* The kind in words, such as "users" */
 const char *kind_text(enum db_kind kind);
 /* Samba's default name for such a database, or NULL */
 const char *kind_database(enum db_kind kind, const struct content *c);
@@ -31,8 +31,8 @@ static inline bool kind_is_known(enum db_kind kind)
 	return kind != KIND_UNKNOWN && kind != KIND_BLANK;
 }
 
-/* Whether it is winbindd's, which takes an empty record for an invalid one and never maps that SID again
- * (idmap_tdb_common_sid_to_unixid() in Samba's source3/winbindd/idmap_tdb_common.c) */
+/* Whether the database belongs to winbindd, which takes an empty record for an invalid one and never maps that SID
+ * again (idmap_tdb_common_sid_to_unixid() in Samba's source3/winbindd/idmap_tdb_common.c) */
 static inline bool kind_is_idmap(enum db_kind kind)
 {
 	return kind == KIND_IDMAP || kind == KIND_AUTORID;
@@ -67,10 +67,10 @@ struct meaning {
 
 void meaning_of(enum db_kind kind, const struct content_record *r, struct meaning *m);
 
-/* Bytes as text: without the NUL at the end that most of Samba's keys have; what is no printable
- * UTF-8 as \xNN. At most size, then it ends in "..." */
+/* Formats bytes as text, without the final NUL that most of Samba's keys have. Bytes that are not printable UTF-8
+ * become \xNN. A text that exceeds size is cut, and ends in "...". */
 void meaning_text(struct slice bytes, char *text, size_t size);
-/* A value: a number of 4 bytes as such */
+/* Formats a value; one of 4 bytes is shown as a number */
 void meaning_value(struct slice value, char *text, size_t size);
 
 #endif

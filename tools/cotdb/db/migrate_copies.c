@@ -13,11 +13,11 @@
 #include "array.h"
 #include "tools/common/text_list.h"
 
-#define DEPTH_MOST	 4 /* folders in folders: one for each node, and /var/lib/ctdb in it */
+#define DEPTH_MOST	 4 /* directory levels: one for each node, and /var/lib/ctdb in it */
 #define BACKUP_NAME_AT	 40U
 #define BACKUP_NAME_SIZE 64U
 
-/* passdb.tdb of passdb.tdb.0 */
+/* Derives the database's name, such as passdb.tdb from passdb.tdb.0 */
 static bool name_of_tdb(const char *file, char name[CONTENT_NAME_SIZE])
 {
 	const char *end = strrchr(file, '.');
@@ -79,7 +79,7 @@ static int add_directory(struct migrate_copies *c, const char *path, int depth)
 	return rc;
 }
 
-/* ctdbd before 4.9 has its volatile databases in the folder that `persistent` is in */
+/* ctdbd before 4.9 has its volatile databases in the directory that `persistent` is in */
 static bool is_beside_persistent(const char *path, const char *name)
 {
 	char *directory;
@@ -108,7 +108,7 @@ static int add(struct migrate_copies *c, const char *path, int depth)
 	}
 	if (S_ISDIR(st.st_mode) && depth < DEPTH_MOST)
 		return add_directory(c, path, depth);
-	/* a backup may be called as somebody likes, also as another database is */
+	/* A backup may have any name, even that of another database */
 	is_backup = S_ISREG(st.st_mode) && name_of_backup(path, copy.database);
 	if (!is_backup && (!S_ISREG(st.st_mode) || !name_of_tdb(name, copy.database))) {
 		text_list_add(&c->skipped, &c->skipped_n,

@@ -17,17 +17,17 @@ struct migrate_copy {
 struct migrate_copies {
 	struct migrate_copy *copy; /* by database, then by path */
 	size_t n;
-	char **skipped; /* what was found and is none, with the reason */
+	char **skipped; /* files that are not databases, each with the reason */
 	size_t skipped_n;
 };
 
-/* Adds a file, or all below a folder. 0, or -errno when it cannot be read */
+/* Adds a file, or all files below a directory. Returns 0, or -errno if the path cannot be read. */
 int migrate_copies_add(struct migrate_copies *c, const char *path);
 void migrate_copies_sort(struct migrate_copies *c);
 void migrate_copies_free(struct migrate_copies *c);
 
-/* Whether a is what ctdbd would go on with, and not b: a higher sequence number, or with the same number a higher rsn.
- * With both the same, neither is. */
+/* Whether ctdbd would prefer a to b: it has a higher sequence number, or the same number and a higher rsn. If both are
+ * equal, neither is newer. */
 bool migrate_copy_is_newer(const struct content *a, const struct content *b);
 
 #endif

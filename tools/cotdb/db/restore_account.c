@@ -25,7 +25,7 @@ static bool begins_with(struct slice key, const char *prefix)
 	return key.len >= strlen(prefix) && memcmp(key.p, prefix, strlen(prefix)) == 0;
 }
 
-/* Of the record with that prefix, in the domain that `key` ends with */
+/* The value of the record with that prefix, in the domain that `key` ends with */
 static struct slice domain_value(const struct content *c, const char *prefix, struct slice key)
 {
 	size_t begin = key.len;
@@ -38,7 +38,7 @@ static struct slice domain_value(const struct content *c, const char *prefix, st
 	return content_value(c, slice_of(wanted, strlen(wanted)));
 }
 
-/* In seconds; 0: there is no password for the domain that `key` ends with */
+/* The time of the last password change, in seconds; 0: there is no password for the domain that `key` ends with */
 static uint32_t password_time(const struct content *c, struct slice key)
 {
 	struct slice time = domain_value(c, CHANGE_TIME, key);

@@ -4,7 +4,7 @@
  *
  * What fits into one commit is on all nodes, or on none. More than that goes in parts, under one lock, so that nobody
  * else commits between them. The first part has a record that says that the database is partial (CONTENT_PARTIAL), the
- * last one deletes it: an interruption leaves a database that tells so, and the next restore goes on with it.
+ * last one deletes it: an interruption leaves a database that is marked as partial, and the next restore completes it.
  *
  * A wipe may be too large for the cluster: beside release 0.1 or 0.2, a commit has at most 64 MiB. Then only the changes
  * are stored, without the wipe. Empty records do less harm than a database that lacks most mappings for a while.
@@ -44,7 +44,7 @@ static int commit(struct restore_commit *c)
 	return rc;
 }
 
-/* All so far, with more to come */
+/* Commits the steps so far, when more are to follow */
 static int part_commit(struct restore_commit *c, size_t done)
 {
 	int rc = partial_store(c, c->source);

@@ -9,27 +9,28 @@
 struct restore_commit {
 	struct cotdb_transaction *transaction;
 	const char *source; /* what has to be restored again after an interruption */
-	bool is_partial;    /* the database is, from a restore that was interrupted */
-	bool makes_whole;   /* this one is of all records, which finishes any other */
-	bool is_repeat;	    /* it is the one that was interrupted */
+	bool is_partial;    /* an interrupted restore has left the database partial */
+	bool makes_whole;   /* this restores all records, which finishes any other restore */
+	bool is_repeat;	    /* this repeats the interrupted restore */
 	void (*progress)(void *arg, size_t done); /* after each of several commits */
 	void *arg;
-	/* the answer */
+	/* The result */
 	size_t done;	 /* steps that are on all nodes */
-	bool is_unknown; /* the daemon did not say whether more are */
+	bool is_unknown; /* the daemon did not say whether more steps are done */
 	struct cotdb_reply reply;
 };
 
-/* 0, or as cotdb_transaction_store() and _commit() answer. A plan whose wipe is too large becomes one without. */
+/* Returns 0, or an error of cotdb_transaction_store() or _commit(). If the wipe is too large, it is dropped from the
+ * plan. */
 int restore_commit(struct restore_commit *c, struct plan *p);
 
 /* More bytes of records than this go in parts */
 #define RESTORE_COMMIT_BYTES (60U << 20) /* releases 0.1 and 0.2 take 64 MiB */
-/* The same for a plan that wipes, because between its parts Samba would miss records that do not even change */
+/* The same limit for a plan that wipes, because between its parts Samba would miss records that do not even change */
 #define RESTORE_WIPE_BYTES (250U << 20)
 
 struct writer;
-/* All records as the request of DB_REPLACE. 0, -ENOMEM or -EMSGSIZE */
+/* Encodes all records as a DB_REPLACE request. Returns 0, -ENOMEM or -EMSGSIZE. */
 int restore_encode_whole(const struct content *c, uint32_t db_id, struct writer *w);
 
 #endif

@@ -23,7 +23,7 @@ static struct slice key_of(const char *text)
 	return slice_of(text, strlen(text) + 1);
 }
 
-/* The u32 at its start, or 0. Samba stores it little endian (dbwrap_store_uint32_bystring()). */
+/* The u32 at the start of the value, or 0. Samba stores it little endian (dbwrap_store_uint32_bystring()). */
 static uint32_t number_of(struct slice value)
 {
 	struct cursor c = cursor_of(value.p, value.len);
@@ -105,7 +105,7 @@ static void id_decide(struct merge *m, const struct content_record *id)
 		conflict_report(m, id->value, id->key, holder);
 		return;
 	}
-	/* The owner stays as it is. Only if it is the same on both sides, it has no other id. */
+	/* The owner's record stays unchanged. Unless it is the same on both sides, it may have another id. */
 	*wanted(m, id) = was_wanted && owner != NULL && holder.len == 0 &&
 			 slice_equal(content_value(m->into, owner->key), owner->value);
 	if (was_wanted && !*wanted(m, id) && owner != NULL)
@@ -147,7 +147,7 @@ static size_t group_claims(const struct content_record *r, struct claim *c)
 	return n;
 }
 
-/* Returns their number */
+/* Returns the number of claims */
 static size_t claims_of(enum db_kind kind, const struct content_record *r, struct claim *c)
 {
 	enum meaning_role role = meaning_role(kind, r->key);

@@ -113,7 +113,8 @@ static bool has_counters(enum db_kind kind)
 	return kind == KIND_PASSDB || kind_is_idmap(kind);
 }
 
-/* By a fresh status: it lists only some of the missing databases, and others may have been restored since */
+/* Uses a fresh status, because a status lists only some of the missing databases, and others may have been restored
+ * since */
 int lost_check(struct tool *t, struct cotdb *h, const struct db_args *a, const struct db_source *s,
 	       uint64_t *commits)
 {

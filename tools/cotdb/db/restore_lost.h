@@ -9,13 +9,13 @@
 /* How far c's sequence number is below that of its database's missing or given-up version; 0 if there is none */
 uint64_t lost_commits(struct json_object *status, const struct content *c);
 
-/* The others return 0, or the exit code of what was reported. */
+/* The other functions return 0, or the exit code of the reported error. */
 
 /* Refuses if a node has changes or ids that the restore of s->content would drop unasked. Sets *commits to
  * lost_commits(). */
 int lost_check(struct tool *t, struct cotdb *h, const struct db_args *a, const struct db_source *s,
 	       uint64_t *commits);
-/* Has c->database served with these records, in one commit */
+/* Replaces all records of c->database with these in one commit, so that it is served again */
 int lost_replace(struct tool *t, struct cotdb *h, const struct content *c);
 /* The same with only the plan's first steps, and marked as partial */
 int lost_begin(struct tool *t, struct cotdb *h, const struct db_source *s, const struct plan *p);

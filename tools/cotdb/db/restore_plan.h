@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* restore_plan.h: which records `cotdb db restore` writes, so that Samba finds a whole again */
+/* restore_plan.h: which records `cotdb db restore` writes, so that Samba finds a consistent database */
 #ifndef COTDB_DB_RESTORE_PLAN_H
 #define COTDB_DB_RESTORE_PLAN_H
 
@@ -18,8 +18,9 @@ struct plan {
 	size_t n, size;
 	size_t first_n; /* steps at the front, without which the database must not be served */
 	size_t added, replaced, deleted;
-	size_t bytes_now, bytes; /* that the records take, and will take, in the database's file */
-	char **skipped;		 /* what is not restored, and why */
+	/* Space that the records take, and will take, in the database's file */
+	size_t bytes_now, bytes;
+	char **skipped; /* what is not restored, and why */
 	size_t skipped_n;
 	size_t counters_kept, mappings_kept; /* by a restore of all, although the file differs */
 	enum db_kind kind;
@@ -29,13 +30,14 @@ struct plan {
 	const char *refusal; /* why there is no plan, or NULL */
 };
 
-/* From the copy to what is served, both lent until plan_free(). With --missing only what is not
- * served, with --only what the patterns name, and what that needs; otherwise all becomes as in the
- * copy, except for what keeps an id from being given out twice, and for a newer machine password. */
+/* Plans a restore from the copy into the live database, and borrows both until plan_free(). --missing selects the
+ * records that the database lacks, and --only those that the patterns name, with the records that they need. Otherwise
+ * the database becomes equal to the copy, except for what keeps an id from being given out twice, and for a newer
+ * machine password. */
 void plan_make(struct plan *p, const struct db_args *a, const struct content *copy,
 	       const struct content *served);
 void plan_free(struct plan *p);
-/* What a record takes in the database's file. value_len: without the header */
+/* The space that a record takes in the database's file. value_len: without the header */
 size_t plan_record_bytes(size_t key_len, size_t value_len);
 
 #endif

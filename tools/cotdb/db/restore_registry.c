@@ -16,7 +16,7 @@
 
 #define PATH_SIZE 4096U /* a longer key is not added to its parent's list */
 
-/* Both without a NUL. An empty name says only that the list has to exist. */
+/* Path and name have no NUL. An empty name says only that the list has to exist. */
 struct addition {
 	struct slice path, name;
 };
@@ -43,7 +43,7 @@ static void addition_note(struct additions *all, struct slice path, struct slice
 	all->item[all->n++] = (struct addition){ path, name };
 }
 
-/* For a new key, and for those above it that are missing too */
+/* Notes the additions for a new key, and for the missing keys above it */
 static void additions_note(struct additions *all, const struct content *into, struct slice path)
 {
 	uint8_t parent[PATH_SIZE];

@@ -8,14 +8,15 @@
 /* The step is lent until the next call */
 struct plan_step *plan_add(struct plan *p, struct slice key, struct slice value);
 
-/* Some records of one content go into another */
+/* A merge of some records of one content into another */
 struct merge {
 	struct plan *plan;
 	const struct content *from, *into;
 	bool *is_wanted; /* for each record of `from` */
 };
 
-/* After an interrupted restore: wants the other half of each pair of which only the half that `a` asks for has come */
+/* After an interrupted restore, selects the missing half of each pair of which only the half that `a` asks for was
+ * stored */
 void ids_complete(struct merge *m, const struct db_args *a);
 /* Both correct is_wanted, and may add steps of their own. */
 void ids_merge(struct merge *m);

@@ -28,13 +28,13 @@
 #include "tools/common/run.h"
 #include "tools/common/text_list.h"
 
-/* Of talloc_sub_basic(), source3/lib/substitute.c */
+/* The variables of talloc_sub_basic(), source3/lib/substitute.c */
 #define VARIABLES "DGIJLMNRTUVadhijmtvw"
 
 /* ---- the child ---- */
 
 struct walk {
-	char **path; /* all that are known, each once; one more than fit */
+	char **path; /* all known paths, each once; up to one more than a backup holds */
 	size_t n, bytes;
 };
 
@@ -127,7 +127,7 @@ static void includes_find(struct walk *w, char *text)
 	}
 }
 
-/* NULL, and the caller's *data; or why not */
+/* Returns NULL and sets *data, which the caller frees; or returns why the file was not read */
 static const char *file_load(const struct walk *w, size_t i, char **data, size_t *len)
 {
 	const char *path = w->path[i];

@@ -11,7 +11,7 @@
 /* The texts are lent by struct samba_files */
 struct samba_file {
 	const char *path;
-	const char *why; /* it was not read; NULL: it was */
+	const char *why; /* why it was not read; NULL: it was */
 	const char *data;
 	size_t len_bytes;
 };
@@ -24,7 +24,7 @@ struct samba_files {
 
 /* Takes no longer than timeout_ms, even if a filesystem hangs. The caller ends *s with samba_files_free(). */
 void samba_files_read(struct samba_files *s, const char *smb_conf, unsigned int timeout_ms);
-/* Whether smb.conf was not read although it exists, or may */
+/* Whether smb.conf was not read although it exists, or may exist */
 bool samba_files_is_conf_unread(const struct samba_files *s);
 void samba_files_free(struct samba_files *s);
 

@@ -16,14 +16,14 @@ struct snapshot {
 	int fd, source_fd; /* the ends of the pipe */
 };
 
-/* All return 0, or the exit code of what was reported. */
+/* All return 0, or the exit code of the reported error. */
 
 /* Transactions on that database wait from now on, until all of it was read, or the reader stalls. The caller must have
  * no database attached. Call snapshot_close() whatever is returned. */
 int snapshot_open(struct snapshot *s, struct tool *t, const char *database, uint64_t time_s);
-/* The next bytes, exactly so many */
+/* Reads exactly that many bytes */
 int snapshot_read(struct snapshot *s, void *p, size_t len);
-/* After the last byte: whether all were good */
+/* Checks, after the last byte, that the whole snapshot was good */
 int snapshot_finish(struct snapshot *s);
 void snapshot_close(struct snapshot *s);
 

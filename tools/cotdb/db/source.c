@@ -106,7 +106,7 @@ int db_source_find(struct tool *t, const char *file, struct db_source *s)
 	return 0;
 }
 
-/* passdb.tdb of passdb.tdb.0, or of a copy's name */
+/* Derives the database's name, such as passdb.tdb, from passdb.tdb.0 or from a saved file's name */
 static void name_of_file(const char *file, char name[CONTENT_NAME_SIZE])
 {
 	struct saved_file k;
@@ -357,7 +357,7 @@ int db_verify(struct tool *t, struct cotdb_db *db, const char *database)
 			 database);
 }
 
-/* On a connection of its own, because a process can attach a database only once at a time */
+/* Uses a separate connection, because a process can attach a database only once at a time */
 static int served_sample(struct tool *t, const char *database, struct content *sample)
 {
 	struct cotdb_db *db = NULL;

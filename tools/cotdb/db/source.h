@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* source.h: what the commands `cotdb db ...` share: their arguments, the file that they are
- * about, and what is served of its database */
+ * about, and its live database */
 #ifndef COTDB_DB_SOURCE_H
 #define COTDB_DB_SOURCE_H
 
@@ -24,12 +24,11 @@ struct db_args {
 	const char *database;
 };
 
-/* 0, or the exit code of what was reported */
+/* Returns 0, or the exit code of the reported error */
 int db_args_read(struct tool *t, struct db_args *a);
-/* Whether the patterns name this record, by its key or by what it is called; all do when there are
- * none */
+/* Whether a pattern matches this record's key or name. Without patterns, every record matches. */
 bool db_args_match(const struct db_args *a, enum db_kind kind, const struct content_record *r);
-/* Whether they name any record of c. Sets has_matched[i] for each pattern that does. */
+/* Whether the patterns match any record of c. Sets has_matched[i] for each pattern that does. */
 bool db_args_find(const struct db_args *a, enum db_kind kind, const struct content *c,
 		  bool *has_matched);
 
@@ -46,10 +45,10 @@ struct db_source {
 	struct json_object *status; /* of the daemon; NULL: it does not answer */
 };
 
-/* Finds the file: a path, or a name in persistent_dir or here. 0, or the exit code of what was
- * reported. What is in s is to be closed whatever is answered. */
+/* Finds the file: a path, or a name in persistent_dir or the current directory. Returns 0, or the exit code of the
+ * reported error. The caller closes s whatever the result. */
 int db_source_find(struct tool *t, const char *file, struct db_source *s);
-/* The same, then opens it, and verifies it if it is of `cotdb db backup` */
+/* Like db_source_find(), but also opens the file, and verifies it if `cotdb db backup` has written it */
 int db_source_open(struct tool *t, const char *file, struct db_source *s);
 void db_source_select(struct db_source *s, const struct archive_member *m);
 /* Reads the file, or the selected database in it, unless it has been read. content.database is known then. */
@@ -60,8 +59,8 @@ int db_source_unnamed(struct tool *t, const struct db_source *s, enum tool_exit 
 struct db_outline {
 	char database[CONTENT_NAME_SIZE];
 	uint32_t flags; /* CTDB_DB_* */
-	uint64_t
-	    bytes; /* that its records take in a database's file; may be 0 if that is below harmless_bytes */
+	/* Space that its records take in a database's file; may be 0 if that is below harmless_bytes */
+	uint64_t bytes;
 };
 /* What headers and lengths say of the file or the selected database, without reading a value. False: it has a fault,
  * which db_source_read() reports. */
@@ -70,35 +69,35 @@ bool db_source_outline(const struct db_source *s, const struct db_args *a, uint6
 
 void db_source_close(struct db_source *s);
 
-/* archive_read() with a progress bar; 0, or the exit code of what was reported */
+/* archive_read() with a progress bar; 0, or the exit code of the reported error */
 int db_archive_verify(struct tool *t, struct archive *archive, const char *path);
 /* A new object with "file", "node", "time" and "configuration" */
 struct json_object *db_archive_json(const struct archive *archive, const char *path);
 
-/* Whether it ends as all of Samba's do */
+/* Whether the name ends in .tdb, like those of all Samba's databases */
 bool db_is_tdb_name(const char *name);
-/* Its member of "databases"; NULL: the cluster does not have it */
+/* The database's element of "databases"; NULL: the cluster does not have it */
 struct json_object *db_in_status(struct json_object *status, const char *database);
-/* "ok", "fetching", "lost", "damaged"; NULL: the cluster does not have that database, "": it is
- * volatile */
+/* The database's state: "ok", "fetching", "lost" or "damaged". NULL: the cluster does not have it; "": it is
+ * volatile. */
 const char *db_state(struct json_object *status, const char *database);
-/* Whether no active node has a good replica of its newest version */
+/* Whether no active node has a good replica of the database's newest version */
 bool db_is_lost(struct json_object *status, const char *database);
-/* Its member of "floors.missing", or NULL */
+/* The database's element of "floors.missing", or NULL */
 struct json_object *db_awaited(struct json_object *status, const char *database);
-/* The same of "floors.given_up" */
+/* The database's element of "floors.given_up", or NULL */
 struct json_object *db_given_up(struct json_object *status, const char *database);
-/* Of a lost one: whether a node that is not active has that version */
+/* Whether an inactive node has the newest version of a lost database */
 bool db_is_awaited(struct json_object *status, const char *database);
-/* Refuses to go on with a database that is not served now; 0, or the exit code of what was reported
- */
+/* Refuses to go on with a database that is not served now; 0, or the exit code of the reported error */
 int db_is_served(struct tool *t, struct json_object *status, const char *database);
-/* All that is served of it now; the same */
+/* Reads all records of the live database. Returns 0, or the exit code of the reported error. */
 int db_served(struct tool *t, struct cotdb *h, struct json_object *status, const char *database,
 	      struct content *c);
-/* Refuses to go on if this node's replica does not match its checksum; the same */
+/* Refuses to go on if this node's replica does not match its checksum. Returns 0, or the exit code. */
 int db_verify(struct tool *t, struct cotdb_db *db, const char *database);
-/* Sets *kind if the database is persistent, by a sample of this node's keys. It must not be attached yet. The same */
+/* Sets *kind if the database is persistent, by a sample of this node's keys. It must not be attached yet. Returns 0, or
+ * the exit code. */
 int db_kind_sample(struct tool *t, struct json_object *status, const char *database,
 		   enum db_kind *kind);
 

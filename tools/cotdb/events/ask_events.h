@@ -8,13 +8,13 @@
 #include "timeline.h"
 #include "tools/common/tool.h"
 
-/* Up to where the timeline has a node's journal */
+/* How much of a node's journal the timeline already has */
 struct event_cursor {
 	uint32_t boot;
 	uint64_t at_us;
 };
 
-/* All 0 at first. The caller ends it with event_reader_free(). */
+/* Starts zeroed. The caller ends it with event_reader_free(). */
 struct event_reader {
 	struct timeline timeline;
 	struct event_cursor own, of[CORE_MAX_NODES];

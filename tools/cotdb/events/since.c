@@ -10,7 +10,7 @@
 
 #define MOST_UNITS 100000
 
-/* duration_parse() ends at a day */
+/* duration_parse() accepts at most a day */
 static int ago_parse(const char *text, time_t *seconds)
 {
 	unsigned int ms;

@@ -5,7 +5,7 @@
 
 #include <time.h>
 
-/* How long ago ("10min", "3d"), or a local time ("14:30", the last one that has passed; "2026-12-18 14:30:05").
+/* Parses an age ("10min", "3d"), or a local time ("14:30", the last one that has passed; "2026-12-18 14:30:05").
  * 0 or -EINVAL */
 int since_parse(const char *text, time_t now, time_t *since);
 

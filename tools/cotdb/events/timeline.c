@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * timeline.c: puts the nodes' events on this machine's clock, and makes one of those that are the same happening.
+ * timeline.c: puts the nodes' events on this machine's clock, and merges the reports of the same event.
  *
  * A node stamps events with its time since boot, so its answer tells how long ago each one was, however its clock is
  * set. That leaves the moment of the answer. It lies between our question and its arrival; if the node's own clock
  * agrees with that, as with NTP, its reading is the better one. So a wrong clock shifts events by one round trip at most.
  *
- * Two events are one happening if different nodes report the same (name, node, subject, key) within WINDOW_US. That is
- * wide enough for a slow node, and for weeks of drift without NTP; and since no node sees a happening twice, one that
+ * Two reports are of one event if different nodes report the same (name, node, subject, key) within WINDOW_US. That is
+ * wide enough for a slow node, and for weeks of drift without NTP; and since no node sees an event twice, one that
  * repeats within it stays apart. The earliest report counts: so a cause comes before its effect, if the node that first
  * saw the effect has seen the cause.
  */
@@ -20,7 +20,7 @@
 #include "tools/common/text_list.h"
 
 #define WINDOW_US 60000000
-#define OLDEST_US (UINT64_C(1) << 50) /* 35 years: what a node claims beyond that is cut */
+#define OLDEST_US (UINT64_C(1) << 50) /* 35 years: a greater age is cut to this */
 
 static uint32_t identity_of(struct json_object *event)
 {
@@ -91,7 +91,7 @@ static bool is_same_event(const struct timeline_event *known, const struct timel
 	return true;
 }
 
-/* The nearest in time; NULL: it is news */
+/* The matching event that is nearest in time; NULL if the event is new */
 static struct timeline_event *same_event_find(struct timeline *t, const struct timeline_event *e)
 {
 	struct timeline_event *best = NULL;

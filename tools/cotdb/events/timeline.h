@@ -13,11 +13,11 @@ struct timeline_event {
 	int64_t time_us; /* since 1970, by this machine's clock */
 	uint32_t identity;
 	bool is_printed;
-	/* The earliest node's, without "at_us" and "key", and with "seen_by": the names of the nodes */
+	/* The earliest node's report, without "at_us" and "key", and with "seen_by": the names of the nodes */
 	struct json_object *event;
 };
 
-/* All 0 is an empty one */
+/* A zeroed timeline is empty */
 struct timeline {
 	struct timeline_event *of;
 	size_t n;

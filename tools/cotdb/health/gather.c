@@ -128,7 +128,7 @@ static void check_become(struct tool *t, const char *option)
 	char *words[] = { text_copy(option), NULL };
 	static struct tool_failure failure;
 
-	/* It takes none of the command's options */
+	/* cotdb-check takes none of the command's options */
 	*t = (struct tool){ .arguments = { words, 1 }, .failure = &failure };
 	(void)tool_become(t, "cotdb-check");
 	fact_send("pacemaker_error", json_object_new_string(failure.text));
@@ -192,7 +192,7 @@ static void source_end(struct run *r, const struct tool *t, json *facts, const c
 		add_text(facts, error, r->failure);
 }
 
-/* A node that has not been active cannot read Samba's registry, and so has not looked yet */
+/* A node that has not been active cannot read Samba's registry, and so has not checked it yet */
 static bool publishes_findings(json *facts)
 {
 	json *own = field_find(facts, "serving", "pnn", field_text(facts, "status.node.pnn", ""));

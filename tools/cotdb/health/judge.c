@@ -37,7 +37,7 @@ json *field_find(json *object, const char *path, const char *member, const char 
 
 /* ---- problems ---- */
 
-/* The caller's to free */
+/* The caller frees the result. */
 static char *command_of(const char *command, const char *word)
 {
 	const char *last = strrchr(command, ' ');
@@ -126,7 +126,7 @@ void problem_addf(struct judge *j, enum problem which, struct instance one, cons
 
 /* ---- what `cotdb check` finds ---- */
 
-/* PROBLEM_COUNT: it is none, or it is judged from the statuses, for all nodes */
+/* Returns PROBLEM_COUNT if the finding is not a problem, or is judged for all nodes from their statuses */
 static enum problem finding_problem(json *status, json *finding)
 {
 	static const struct {
@@ -158,7 +158,7 @@ static enum problem finding_problem(json *status, json *finding)
 							  : PROBLEM_COUNT;
 }
 
-/* NULL: its rule does not say, or is one of a later release */
+/* Whom the finding affects. NULL: its rule does not say, or is from a later release. */
 static const char *finding_affected(json *finding)
 {
 	static const struct {
@@ -376,7 +376,7 @@ static const enum problem status_problems[] = {
 	PROBLEM_NODE_UNFIT,
 };
 
-/* The caller's to free */
+/* The caller frees the result. */
 static char *warning_of(json *problem)
 {
 	const char *detail = field_text(problem, "detail", ""),

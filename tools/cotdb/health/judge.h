@@ -5,7 +5,7 @@
 
 #include "picture.h"
 
-/* What is shorter happens in a healthy cluster under load */
+/* Shorter waits happen in a healthy cluster under load */
 #define LONG_WAIT_MS 5000U
 
 struct judge {
@@ -16,10 +16,10 @@ struct judge {
 	json *problems[PROBLEM_COUNT]; /* a list for each */
 	json *cases;		       /* the same problems, by what tells them apart */
 	json *unknown, *not_tested;    /* sentences */
-	bool is_pending; /* a node is looking again after a change, or an address is moving */
+	bool is_pending; /* a node is retesting after a change, or an address is moving */
 };
 
-/* Both are known */
+/* Whether both texts are known, and differ */
 static inline bool texts_differ(const char *a, const char *b)
 {
 	return a != NULL && b != NULL && strcmp(a, b) != 0;
@@ -42,7 +42,7 @@ void problem_add(struct judge *j, enum problem which, struct instance one);
 void problem_addf(struct judge *j, enum problem which, struct instance one, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* Of a RESOURCE of the survey whose target-role is Stopped */
+/* The case of a RESOURCE of the survey whose target-role is Stopped */
 static inline struct instance instance_disabled(json *resource)
 {
 	return (struct instance){ .for_ms = field_number(resource, "stopped_ms", 0),
@@ -51,9 +51,9 @@ static inline struct instance instance_disabled(json *resource)
 				  .command = "crm resource start RESOURCE" };
 }
 
-/* "WHAT: WHY" of something that is not known */
+/* Reports something that is not known, as "WHAT: WHY" */
 void unknown_addf(struct judge *j, const char *format, ...) __attribute__((format(printf, 2, 3)));
-/* What no node can ever test. It is named, and does not change the verdict. */
+/* Reports something that no node can ever test. It is named, and does not change the verdict. */
 void not_tested_addf(struct judge *j, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
@@ -74,14 +74,14 @@ void judge_agreement(struct judge *j); /* after judge_serving() */
 void judge_file_ids(struct judge *j);  /* likewise */
 void judge_space(struct judge *j);     /* likewise */
 void judge_streams(struct judge *j);   /* likewise */
-/* A list of `cotdb check`; status: of the engine on the node that has found them, or NULL */
+/* Judges a list of findings of `cotdb check`. status: of the engine on the node that has found them, or NULL */
 void judge_findings(struct judge *j, json *status, json *findings);
 
 /* The nodes do not read a change at the same moment, so a difference may be about to end. It is then unknown. */
 bool difference_counts(struct judge *j, const struct node *a, const struct node *b);
 /* judge_file_ids.c: adds files-differ, with the advice to make that change while smbd is stopped */
 void ids_report(struct judge *j, struct instance one, const char *change);
-/* Whether it reports that a share of n keeps vfs_fileid off that mount */
+/* Whether health reports that a share of n keeps vfs_fileid off that mount */
 bool mount_is_excluded(const struct judge *j, const struct node *n, const char *mount);
 /* judge_settings.c: these report how n differs from the first node */
 void settings_compare(struct judge *j, const struct node *first, const struct node *n);
@@ -98,7 +98,7 @@ void sections_differ(struct judge *j, const struct node *n, const char *section,
 /* The survey's RESOURCE for an element of a status's "addresses"; NULL: none */
 json *address_resource(const struct judge *j, json *address);
 bool node_has_address(const struct node *n, json *address);
-/* Whether it publishes a share that it is meant to serve, and cannot */
+/* Whether the node publishes a share that it is meant to serve, and cannot */
 bool node_has_fault(const struct node *n);
 
 /* Elements of the report's tables, the caller's to put */

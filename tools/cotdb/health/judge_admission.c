@@ -46,7 +46,7 @@ static bool is_explained(const struct node *n, const char *test)
 	return false;
 }
 
-/* Whether it has reported a fault */
+/* Returns whether a fault was reported */
 static bool test_judge(struct judge *j, const struct node *n, const char *test,
 		       const char *question, bool is_in_use)
 {

@@ -131,7 +131,7 @@ static bool has_id_module(json *group)
 	return strstr(modules, "fileid") != NULL || strstr(modules, "glusterfs_fuse") != NULL;
 }
 
-/* Between the entries of a share on n and on the other node. DIFFERENCES: none */
+/* The difference between the entries of a share on n and on the other node. DIFFERENCES: none */
 static enum difference difference_of(const struct judge *j, const struct node *n, json *ours,
 				     const struct node *other, json *theirs)
 {

@@ -45,7 +45,7 @@ static void corosync_judge(struct judge *j, const struct node *n)
 	struct instance one = { .node = n->name };
 
 	FOR_EACH_IN (peer, field(n->status, "nodes")) {
-		/* All links to a node are down when it is */
+		/* If a node is down, so are all links to it */
 		if (field_is(peer, "state", "absent"))
 			continue;
 		FOR_EACH_IN (link, field(peer, "corosync_links_down"))
@@ -80,7 +80,7 @@ static void wait_judge(struct judge *j, const struct node *n, json *wait)
 {
 	struct instance one = { .node = n->name, .for_ms = field_number(wait, "waited_ms", 0) };
 	const char *fix = field_text(wait, "cure", "");
-	/* A lock of the daemon itself has no cure */
+	/* A lock of the daemon itself has no fix */
 	bool is_of_client = field(wait, "holder") != NULL && fix[0] != '\0';
 
 	if (one.for_ms < LONG_WAIT_MS)

@@ -15,7 +15,7 @@ static bool database_is_lost(json *database)
 	return field_is(database, "state", "lost") || field_is(database, "state", "damaged");
 }
 
-/* The caller's to free */
+/* The caller frees the result. */
 static char *active_nodes_text(const struct judge *j)
 {
 	json *names = json_object_new_array();

@@ -7,13 +7,13 @@
 #include "lib/protocol.h"
 #include "tools/cotdb/output/status_text.h"
 
-/* It may only be slow, which is no reason to have it fenced */
+/* The node may only be slow, which is no reason to have it fenced */
 #define OWN_ENGINE_ADVICE                                                                          \
 	"check this node's load, and try a longer --timeout; cotdbd restarts an engine that hangs"
 #define START_ADVICE                                                                               \
 	"ask another node whether users can work; to start this one: systemctl start pacemaker"
 
-/* Of a node that serves beside one in doubt; NULL: there is none, or another node's clients are blocked */
+/* The status of a node that serves beside one in doubt; NULL: there is none, or another node's clients are blocked */
 static json *doubt_status(const struct judge *j)
 {
 	json *status = NULL;
@@ -38,7 +38,7 @@ static bool pacemaker_may_know(const struct judge *j, json *seen)
 	       field_find(j->facts, "pacemaker.nodes", "pnn", pnn) != NULL;
 }
 
-/* From any status: nodes without Pacemaker, or of an older release, report none */
+/* Takes the veto from any status, because nodes without Pacemaker, or of an older release, report none */
 static json *veto_of(const struct judge *j, json *seen)
 {
 	const char *pnn = field_text(seen, "pnn", "");
@@ -61,7 +61,8 @@ static void confirm_off_advise(json *seen, struct instance *one)
 	one->word = field_text(seen, "name", field_text(seen, "pnn", "?"));
 }
 
-/* By the status of one node that waits for a fencing, or rather of one that has seen it fail. False: no node is named. */
+/* Judges by the status of a node that waits for a fencing, preferably one that has seen it fail. False: no node is
+ * named. */
 static bool fencing_judge(struct judge *j)
 {
 	enum problem which = PROBLEM_FENCING_PENDING;
@@ -229,7 +230,7 @@ static void links_judge(struct judge *j, const struct node *sender)
 	}
 }
 
-/* What corosync and Pacemaker have to say in its place */
+/* Judges by corosync and Pacemaker when there is no answer from the engine */
 static void without_engine_judge(struct judge *j)
 {
 	bool is_quorate = field_bool(j->facts, "corosync.is_quorate", true), has_self = false;

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* judge_samba.c: whether smbd and winbindd run where they should, and whether clients reach them at the public addresses */
+/* judge_samba.c: whether smbd and winbindd run where they should, and whether clients reach them at the service
+ * addresses */
 #include "config.h"
 #include "judge.h"
 
-/* Also without Pacemaker's answer: smbd attaches this database when it starts (smbXsrv_version_global_init()) */
+/* Works also without Pacemaker's answer: smbd attaches this database when it starts (smbXsrv_version_global_init()) */
 static bool has_smbd(const struct judge *j)
 {
 	return field(j->facts, "pacemaker.smbd") != NULL ||

@@ -2,7 +2,7 @@
 /*
  * judge_serving.c: whether each node can serve its shares, by what it publishes (doc/design/serving.md).
  *
- * A node looks again after each change, which takes a moment. Meanwhile its last facts still count, and the report is
+ * A node tests again after each change, which takes a moment. Meanwhile its last facts still count, and the report is
  * pending, so that the command can wait for the new ones. Facts that are missing or stay out of date are unknown.
  */
 #include "config.h"
@@ -49,7 +49,7 @@ static bool task_judge(struct judge *j, const struct node *n, json *task, const 
 	return false;
 }
 
-/* Whether its facts are recent */
+/* Whether the node's facts are recent */
 static bool publishes(struct judge *j, const struct node *n)
 {
 	uint64_t age_ms = field_number(n->serving, "age_ms", UINT64_MAX);
@@ -68,13 +68,13 @@ static bool publishes(struct judge *j, const struct node *n)
 	return false;
 }
 
-/* Whether it has results for its shares. They are tested while Pacemaker has smbd started there. */
+/* Whether the node has results for its shares. They are tested while Pacemaker has smbd started there. */
 static bool tests_shares(struct judge *j, const struct node *n)
 {
 	bool has_smbd = field_find(n->status, "processes", "program", "smbd") != NULL;
 
 	if (n->is_tested) {
-		/* The last one is still tested: the file may be on the storage that hangs */
+		/* The last configuration is still tested: the file may be on the storage that hangs */
 		(void)task_judge(j, n, field(n->serving, "config"), "Samba's configuration");
 		return true;
 	}
@@ -127,7 +127,7 @@ static const struct fault {
 	{ "failed", "cannot be used", NULL, false },
 };
 
-/* A state of a newer release counts as the last. */
+/* A state from a newer release counts as the last one in the table. */
 static const struct fault *fault_of(json *group)
 {
 	const struct fault *f = faults, *last = faults + sizeof(faults) / sizeof(faults[0]) - 1;

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include "tools/common/text_list.h"
 
-/* The caller's to free. Samba ignores the case of a name. */
+/* The caller frees the result. Samba ignores the case of a name. */
 static char *key_of(json *group, struct lh_entry *share)
 {
 	const char *directory = json_object_get_string(lh_entry_v(share));

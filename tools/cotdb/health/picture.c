@@ -24,7 +24,7 @@ const char *const node_state_names[NODE_STATES] = {
 
 /* ---- the list ---- */
 
-/* Adds it if it is new; the list is sorted by pnn. NULL: no node has that pnn */
+/* Finds or adds the node; the list is sorted by pnn. NULL: no node has that pnn */
 static struct node *node_get(struct picture *p, uint64_t pnn, const char *name)
 {
 	struct node *n = p->nodes, *end = p->nodes + p->nodes_n;
@@ -96,7 +96,7 @@ uint64_t link_stalled_ms(const struct node *sender, const struct node *n)
 	return 0;
 }
 
-/* Whether no node that has answered reaches it. One of an older release does not say. */
+/* Whether none of the nodes that have answered reaches this one. Older releases do not report that. */
 static bool node_is_cut_off(const struct picture *p, const struct node *n)
 {
 	bool is_any = false;

@@ -17,7 +17,7 @@
 #define PICTURE_MS 5000U  /* for the daemons to answer a command that asks again and again */
 #define RETEST_MS  20000U /* after a change or an error, a node has new results within this time */
 
-/* In the first four a node serves; in the next two it has clients, which wait */
+/* In the first four states a node serves; in the next two it has clients, which wait */
 enum node_state {
 	NODE_ONLINE,
 	NODE_MAINTENANCE,
@@ -51,9 +51,9 @@ struct node {
 	uint32_t pnn;
 	const char *name;
 	bool is_self;
-	json *status;			 /* its own engine's */
+	json *status;			 /* from its own engine */
 	json *seen;			 /* in the "nodes" of this node's engine */
-	json *cib;			 /* in Pacemaker's */
+	json *cib;			 /* in Pacemaker's "nodes" */
 	json *serving;			 /* what it publishes */
 	bool is_recent, is_tested;	 /* `serving` counts; so do its shares and tests */
 	bool has_accounts, has_file_ids; /* so do these parts; only health sets them */
@@ -117,7 +117,7 @@ static inline bool field_is(json *object, const char *path, const char *text)
 	return strcmp(field_text(object, path, ""), text) == 0;
 }
 
-/* In full, or all that a node in doubt cannot have */
+/* Whether the node serves all records, or all that a node in doubt cannot have */
 static inline bool status_serves(json *status)
 {
 	return field_bool(status, "is_active", false) || field(status, "doubt") != NULL;

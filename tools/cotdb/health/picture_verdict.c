@@ -26,8 +26,8 @@ static json *given_up_find(const struct node *n)
 	return field_find(n->status, "not_serving", "pnn", field_text(n->status, "node.pnn", ""));
 }
 
-/* Only the CIB can say so: a mount that has failed at boot looks the same. If cotdb-watch fails the mount's test all the
- * same, the addresses leave, and so it is a fault. */
+/* Only the CIB can say that a node may lack a mount: a mount that has failed at boot looks the same. If cotdb-watch
+ * fails the mount's test all the same, the addresses leave, and so it is a fault. */
 static bool may_lack_mount(const struct node *n, json *group)
 {
 	const char *mount = field_text(group, "mount", "");

@@ -17,7 +17,7 @@ static bool is_surely_critical(json *facts, json *report)
 	return field_number(report, "code", 0) == HEALTH_CRITICAL && field(facts, "status") != NULL;
 }
 
-/* Asks again while a source is late or a node is looking again, unless the verdict is critical anyway. The first round is
+/* Asks again while a source is late or a node is retesting, unless the verdict is critical anyway. The first round is
  * brief, so that a node that hangs does not delay that. */
 json *health_report(const struct tool *t, json **facts)
 {

@@ -7,7 +7,7 @@
 #include "tools/common/clean.h"
 #include "tools/common/colour.h"
 
-#define INDENT 14 /* behind the labels */
+#define INDENT 14 /* width of the labels' column */
 
 #define KIND_WAIT	  "waiting may help"
 #define KIND_FINAL	  "waiting does not help"
@@ -34,7 +34,7 @@ static const struct entry {
 	ENTRY(finding, check, name, SEVERITY_##severity, sentence, affected, cure, "")
 #define EVENT(id, name, severity, peer, subject, text)                                             \
 	ENTRY(event, events, name, #severity, text, "", "", "")
-/* In the order in which they are printed */
+/* The entries, in the order in which they are printed */
 #include "lib/reason.def"
 
 #include "tools/cotdb/health/problems.def"

@@ -8,7 +8,7 @@
 
 #define REFERENCE_COLUMNS_MIN 40U
 
-/* The names of all tables, and NULL behind the last. One that is in several tables is repeated. */
+/* The names of all tables, and NULL after the last. A name that is in several tables is repeated. */
 const char *reference_name(size_t i);
 bool reference_has(const char *name);
 /* Prints the name's entry in each table that has one. columns: at least REFERENCE_COLUMNS_MIN. */

@@ -24,7 +24,7 @@
 #include "tools/cotdb/ask.h"
 #include "tools/cotdb/ask_nodes.h"
 
-#define SLACK_MS       10000U /* of a child over --timeout: it may have several steps, too */
+#define SLACK_MS       10000U /* a child's time beyond --timeout, since it may have several steps */
 #define LOG_LINES      "5000"
 #define RECORDERS_MOST 10U
 #define COROSYNC_CONF  "/etc/corosync/corosync.conf"
@@ -134,7 +134,7 @@ static const char *configuration_add(struct report *r)
 	return cib;
 }
 
-/* From the redacted CIB, so that it cannot show more than that */
+/* Runs crm_mon on the redacted CIB, so that it cannot reveal more than that */
 static void crm_mon_add(struct report *r, const char *cib)
 {
 	char *shown = cib != NULL ? redact_cib(r->redactor, cib) : NULL;
@@ -160,7 +160,7 @@ static int newest_first(const void *a, const void *b)
 	return (of_a < of_b) - (of_a > of_b);
 }
 
-/* Also of cotdbd and the helpers, and of engines that have ended. log_file: NULL or "" for syslog */
+/* Includes the logs of cotdbd and the helpers, and of engines that have ended. log_file: NULL or "" for syslog */
 static void logs_add(struct report *r, const char *log_file)
 {
 	char *pattern = text_format("%s/*.recorder", r->t->run_dir);
@@ -176,7 +176,7 @@ static void logs_add(struct report *r, const char *log_file)
 				       "cotdb-pacemaker"));
 	if (glob(pattern, 0, NULL, &found) == 0)
 		qsort(found.gl_pathv, found.gl_pathc, sizeof(*found.gl_pathv), newest_first);
-	/* The first line of each is cut, perhaps in the middle of a secret */
+	/* The first line of each log is cut, perhaps in the middle of a secret */
 	for (size_t i = 0; i < found.gl_pathc && i < RECORDERS_MOST; i++)
 		(void)program_add(r, strrchr(found.gl_pathv[i], '/') + 1, redact_text,
 				  ARGV("tail", "-n", "+2", "--", found.gl_pathv[i]));

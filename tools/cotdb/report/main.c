@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * main.c: cotdb-report, the program behind `cotdb report`. It is one of its own for the same reason as cotdb-check
+ * main.c: cotdb-report, the program behind `cotdb report`. It is a separate program for the same reason as cotdb-check
  * (check/main.c): it needs libxml2. Nothing reaches a disk before it is redacted.
  */
 #include "config.h"
@@ -73,7 +73,7 @@ static struct run archive_make(const struct report *r, const char *directory, js
 	return gzip;
 }
 
-/* Makes a new file, or none. 0, or the exit code of what was reported */
+/* Makes a new file, or none. Returns 0, or the exit code of the reported error */
 static int file_write(struct tool *t, const char *path, const char *bytes, size_t len)
 {
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
@@ -144,7 +144,7 @@ static int report_run(struct tool *t)
 		       gmtime_r(&now, &tm));
 	path = t->operands.n > 0 ? text_copy(t->operands.word[0])
 				 : text_format("%s.tar.gz", directory);
-	/* Finds out now whether it can be made, and leaves nothing if the admin interrupts the rest */
+	/* Checks early that the file can be created, and leaves nothing behind if the admin interrupts the rest */
 	code = file_write(t, path, "", 0);
 	if (code == 0) {
 		(void)unlink(path);

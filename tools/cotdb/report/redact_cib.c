@@ -14,7 +14,7 @@
 #include <string.h>
 #include "tools/common/text_list.h"
 
-/* NULL also for one with a DTD, whose entities could hold anything */
+/* Also returns NULL for a CIB with a DTD, whose entities could hold anything */
 static xmlDoc *cib_parse(const char *text)
 {
 	xmlDoc *doc = xmlReadDoc((const xmlChar *)text, NULL, NULL,

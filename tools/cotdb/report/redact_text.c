@@ -22,7 +22,7 @@
 #define SECRET_NAME "pass|pwd|secret|key|token|community|credential|auth"
 #define SEPARATORS  " \t\n=:@/,;&?\"'"
 #define LETTERS	    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
-#define SHORTEST    3U /* bytes of a term */
+#define SHORTEST    3U /* minimum length of a term, in bytes */
 
 /* In each line, what the last group matches is removed */
 static const char *const forms[] = {

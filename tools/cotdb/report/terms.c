@@ -67,7 +67,7 @@ void terms_add(struct terms *t, const char *text, enum term_kind kind)
 	piece_add(t, text + len - piece, piece, kind);
 }
 
-/* Of the secret terms that begin there; 0: none does */
+/* Length of the longest secret term that begins there; 0 if there is none */
 static size_t longest_at(const struct terms *t, const char *text, bool begins_word)
 {
 	size_t longest = 0;

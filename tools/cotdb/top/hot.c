@@ -42,7 +42,8 @@ void key_add(json *to, struct slice key)
 
 /* ---- paths ---- */
 
-/* Both have the file's id as their key (source3/locking/share_mode_lock.c, source3/locking/brlock.c) */
+/* locking.tdb and brlock.tdb have the file's id as their key (source3/locking/share_mode_lock.c,
+ * source3/locking/brlock.c) */
 static bool record_is_of_file(json *record)
 {
 	const char *db = field_text(record, "database", "");
@@ -51,7 +52,7 @@ static bool record_is_of_file(json *record)
 	       strlen(field_text(record, "key", "")) == 2 * SAMBA_FILE_ID_BYTES;
 }
 
-/* To its records in both databases */
+/* Sets a file's path in its records of both databases */
 static void path_set(json *records, json *record, const struct samba_file *file)
 {
 	FOR_EACH_IN (one, records) {
@@ -63,7 +64,7 @@ static void path_set(json *records, json *record, const struct samba_file *file)
 	}
 }
 
-/* Lent until the next call */
+/* The result is lent until the next call */
 static bool copy_file(json *copy, struct samba_file *file)
 {
 	static uint8_t data[COPY_BYTES];
@@ -78,7 +79,7 @@ static bool copy_file(json *copy, struct samba_file *file)
 				 field_number(copy, "room", 0), file) == 0;
 }
 
-/* From the newest copy that has one */
+/* Takes the path from the newest copy that has one */
 static bool path_take(json *records, json *record, const struct node_answers *copies)
 {
 	uint64_t newest = 0;

@@ -4,8 +4,8 @@
  * locking.tdb, of which the daemon reports only those that hold up others for seconds (waits_samba.c). So a child process
  * traverses each database, which moves no record.
  *
- * Most locks are held for microseconds. If it finds any, it looks again a little later, and reports those that have not
- * changed. It gives up on a database with many records, whose traverse would be a load of its own.
+ * Most locks are held for microseconds. If the child finds any, it searches again a little later, and reports those
+ * that have not changed. It gives up on a database with many records, whose traverse would be a load of its own.
  */
 #include "top.h"
 
@@ -112,7 +112,8 @@ static int record_take(void *search, struct slice key, uint32_t flags, struct sl
 	return ++s->n_records < RECORDS_MAX ? 0 : -E2BIG;
 }
 
-/* Into a new s->now. 0; -E2BIG: it has too many records; or another -errno. What was found until then counts. */
+/* Collects the locks in a new s->now. Returns 0; -E2BIG if the database has too many records; or another -errno. What
+ * was found until then counts. */
 static int database_search(struct search *s)
 {
 	s->before = s->now;

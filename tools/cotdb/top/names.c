@@ -128,7 +128,7 @@ bool names_poll(struct top *t)
 
 /* ---- looking up ---- */
 
-/* may_be_new: a key that is missing is a reason to read them again */
+/* may_be_new: a key that is missing is a reason to read the names again */
 static json *names_of(struct names *n, const char *key, bool may_be_new)
 {
 	json *set = n->index != NULL ? json_object_object_get(n->index, key) : NULL;

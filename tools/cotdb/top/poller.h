@@ -11,11 +11,12 @@ struct poller {
 	uint64_t next_ms;
 };
 
-/* Its last child is gone, and it has rested: ten times as long as its last run took, and two seconds at least */
+/* Whether the last child is gone and the pause is over. The pause is ten times as long as the last run, and at least
+ * two seconds. */
 bool poller_is_due(const struct poller *p);
 /* In a child, work() prints its result and returns an exit code. It is killed if it takes ten seconds. */
 void poller_start(struct poller *p, int (*work)(const void *arg), const void *arg);
-/* Whether it has ended just now. Then *output is the caller's to free(), and NULL if it has failed. */
+/* Whether the child has ended just now. Then *output is the caller's to free(), and NULL if it has failed. */
 bool poller_has_ended(struct poller *p, char **output);
 void poller_cancel(struct poller *p);
 

@@ -33,7 +33,7 @@ static struct histogram histogram_growth(json *before, json *now, const char *pa
 	return h;
 }
 
-/* Of an element of "databases", or of "records" */
+/* The load of an element of "databases", or of "records" */
 static struct load load_between(json *before, json *now)
 {
 	return (struct load){ .calls = field_growth(before, now, "calls"),
@@ -95,7 +95,8 @@ static void database_add(json *list, json *db, const struct load *l, uint64_t ms
 	load_add(to, l, ms);
 }
 
-/* The place of a database in a status, which is mostly the same on all nodes; their number if it is not there */
+/* The place of a database in a status, which is mostly the same on all nodes; the number of databases if it is not
+ * there */
 static size_t database_place(json *status, json *db, size_t guess)
 {
 	size_t n = field_count(status, "databases");

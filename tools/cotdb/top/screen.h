@@ -15,7 +15,7 @@ struct screen {
 
 enum screen_event { SCREEN_NOTHING, SCREEN_REDRAW, SCREEN_QUIT };
 
-/* 0 or -errno. From now on the signals that end or stop the process only act in screen_wait(). */
+/* Returns 0 or -errno. From now on the signals that end or stop the process only act in screen_wait(). */
 int screen_open(struct screen *s);
 /* Leaves the terminal as it was found */
 void screen_close(struct screen *s);

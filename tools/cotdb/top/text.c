@@ -10,7 +10,7 @@
 #include "tools/cotdb/output/table.h"
 
 #define NAMES_SHOWN  3
-#define ROWS_OF_REST 18 /* that the other sections usually need */
+#define ROWS_OF_REST 18 /* rows that the other sections usually need */
 
 /* A newline in a file's name must not end the line, so the text is cleaned before it is wrapped */
 static void sentence_print(FILE *out, const char *text, unsigned int columns)
@@ -30,7 +30,8 @@ static void sentences_print(FILE *out, const char *heading, json *list, unsigned
 		sentence_print(out, json_object_get_string(one), columns);
 }
 
-/* "a, b, c and 2 more" behind the label, if there are any; member: of each element, or NULL */
+/* Prints the label and "a, b, c and 2 more", unless the list is empty. member: the field of each element to print, or
+ * NULL */
 static void names_print(FILE *out, const char *label, json *list, const char *member)
 {
 	size_t n = list_at(list, 0) != NULL ? json_object_array_length(list) : 0;
@@ -47,7 +48,7 @@ static void names_print(FILE *out, const char *label, json *list, const char *me
 		fprintf(out, " and %zu more", n - NAMES_SHOWN);
 }
 
-/* The best name that it has; the caller's to put */
+/* The record's most readable name; the caller's to put */
 static json *record_name(json *record)
 {
 	const char *path = field_text(record, "path", NULL);

@@ -51,7 +51,7 @@ struct top {
 	struct cotdb *h; /* NULL: not connected */
 	struct sample before, now;
 	json *records;	  /* hot.c */
-	size_t next_peek; /* of those */
+	size_t next_peek; /* index into records */
 	bool is_peek_late;
 	struct names names[NAME_SOURCES];
 	struct locks locks[LOCK_DATABASES];
@@ -59,13 +59,14 @@ struct top {
 
 /* ---- top.c ---- */
 
-/* Waits so long for each of this node and the others. 0, or -errno: this node's engine does not answer */
+/* Takes a sample, waiting wait_ms for this node and again for the others. Returns 0, or -errno if this node's engine
+ * does not answer. */
 int top_sample(struct top *t, unsigned int wait_ms);
-/* Between samples, each TOP_POLL_MS. True: the report would have news. */
+/* Called between samples, every TOP_POLL_MS. True: the report would have news. */
 bool top_poll(struct top *t);
 /* Whether a child process is at work */
 bool top_is_busy(const struct top *t);
-/* The caller's to put; top.c describes it */
+/* The report, as top.c describes it. The caller puts it. */
 json *top_report(struct top *t);
 void top_free(struct top *t);
 /* The element of "databases" in a status whose member has that text; NULL: there is none */
@@ -75,16 +76,16 @@ bool status_has_details(json *status);
 
 /* ---- rates.c ---- */
 
-/* "nodes" and "databases" */
+/* Adds "nodes" and "databases" */
 void rates_report(const struct top *t, json *report);
 
 /* ---- hot.c ---- */
 
 void hot_sample(struct top *t, unsigned int wait_ms);
 bool hot_poll(struct top *t);
-/* "records" and "advice" */
+/* Adds "records" and "advice" */
 void hot_report(struct top *t, json *report);
-/* "key", and "key_text" if it is a text */
+/* Adds "key", and "key_text" if it is a text */
 void key_add(json *to, struct slice key);
 
 /* ---- locks.c ---- */
@@ -94,7 +95,7 @@ void locks_report(struct top *t, json *waits, json *notes);
 
 /* ---- names.c ---- */
 
-/* These answer with what is known. What is not is looked up by the next names_poll(). */
+/* These functions use the names that are known. The next names_poll() looks up the missing ones. */
 /* Adds "node" and "users" to each of a list of processes, which have "pnn" and "pid" */
 void names_add_users(struct top *t, json *processes);
 /* Adds "share" to a record with a "directory", which these processes use */
@@ -104,7 +105,7 @@ void names_report(const struct top *t, json *notes);
 
 /* ---- text.c ---- */
 
-/* For so many columns and rows; 0: there is no limit */
+/* Prints the report within that many columns and rows; 0: no limit */
 void top_text(json *report, FILE *out, unsigned int columns, unsigned int rows);
 
 /* ---- lists ---- */
@@ -118,7 +119,7 @@ static inline json *list_add_object(json *list)
 	return element;
 }
 
-/* Unless the list has that text already */
+/* Appends the text, unless the list already has it */
 void list_add_text(json *list, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 #endif
