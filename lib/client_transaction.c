@@ -3,14 +3,13 @@
  * client_transaction.c: transactions of libcotdb on persistent and replicated databases.
  *
  * Samba's processes (and the ctdb command, in another format) note who has a transaction open in a
- * record of g_lock.tdb, which they read and write under its chain lock. What they write there
- * depends on their version, an empty record is free to all of them. So nothing is written here:
- * this brings the record to this node, and keeps its chain lock, empty as it is, until the end;
- * until then nobody else can read that it is free.
+ * record of g_lock.tdb, which they read and write under its chain lock. What they write there depends on their version,
+ * but all read an empty record as unlocked. So nothing is written here: this brings the record to this node, and keeps
+ * its chain lock, empty as it is, until the end; until then nobody else can read that it is free.
  *
- * The commit is what Samba's is (source3/lib/dbwrap/dbwrap_ctdb.c): each record with a higher rsn,
+ * The commit is the same as Samba's (source3/lib/dbwrap/dbwrap_ctdb.c): each record with a higher rsn,
  * and the next sequence number among them. When the daemon says that it failed, the number in this
- * node's file tells whether it has happened: as nobody else commits, it is the old one or ours.
+ * node's file shows whether it has happened: as nobody else commits, it is the old one or ours.
  *
  * After a wipe, the commit takes the steps of `ctdb restoredb`, but only on this node, whose daemon makes one commit
  * of them for all nodes (daemon/core/replicas/restore.c).
@@ -33,14 +32,14 @@ struct cotdb_transaction {
 	struct cotdb_db *db;
 	struct cotdb_record lock;
 	char lock_key[32];
-	uint64_t seq, seq_rsn; /* of the content that it changes */
-	uint8_t *records;      /* as in a rec_buffer, behind room for its head */
+	uint64_t seq, seq_rsn; /* of the version that it changes */
+	uint8_t *records;      /* as in a rec_buffer, after space for its head */
 	size_t len, size;
 	uint32_t count;
 	bool is_wiped;
 };
 
-/* A process can have the file open once */
+/* Reuses an attached g_lock.tdb, because a process can open the file only once */
 static int lock_db(struct cotdb *h, struct cotdb_db **db)
 {
 	uint32_t id = jenkins_db_id(LOCK_DB);

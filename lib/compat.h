@@ -37,7 +37,7 @@ const char *compat_kernel_lack(void);
 
 #if !__GLIBC_PREREQ(2, 34)
 #define close_range(first, last, flags) COMPAT_SYSCALL(436, first, last, flags)
-/* Only for the descriptors that are open now */
+/* Closes only the descriptors that are open at this call */
 int posix_spawn_file_actions_addclosefrom_np(posix_spawn_file_actions_t *actions, int first);
 #endif
 

@@ -15,8 +15,8 @@ static const char *const short_texts[REASON_COUNT] = {
 #undef SHORT
 };
 
-/* Takes so many bytes, and two more for dots, out of the middle of a word; the end of it
- * keeps more, as that of a path tells more. No character of UTF-8 is cut in two. */
+/* Replaces the middle of a word by two dots, to shorten it by `excess` bytes. More of the end is kept, because a
+ * path's end says more. No UTF-8 character is split. */
 static void cut_middle(char *text, size_t begin, size_t len, size_t excess)
 {
 	size_t from = begin + (len - excess - 2) / 3, to = from + excess + 2;
@@ -61,7 +61,7 @@ static void cut_end(char *text, size_t max)
 			return;
 		if (len > 0 && text[at - 1] == ';')
 			clause_end = at - 1;
-		if (len > 0 && text[at - 1] == ':') /* details follow, which are worth a part */
+		if (len > 0 && text[at - 1] == ':') /* keep some of the details that follow */
 			clause_end = 0;
 		if (least + strlen(MORE) <= max && strlen(text + at) >= strlen(MORE))
 			word_end = at;

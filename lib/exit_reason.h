@@ -10,7 +10,7 @@
 #include "reason.h"
 
 #define EXIT_REASON_MAX 128U /* bytes, without the NUL */
-/* Of `cotdb supervisor wait`: smbd's agent puts these words before it */
+/* smbd's agent puts these words before the reason of `cotdb supervisor wait` */
 #define EXIT_REASON_WAITING "waiting for cotdbd"
 #define EXIT_REASON_OF_WAIT (EXIT_REASON_MAX - (sizeof(EXIT_REASON_WAITING ": ") - 1))
 
@@ -18,8 +18,8 @@
  * enough, it ends early: before a semicolon, or else after a word, with " ...". */
 void exit_reason_fit(char *text, size_t max);
 
-/* What the daemon says: the reason's sentence, or that with details behind a colon. If that is too long, the details
- * come first, and then the whole of a short sentence. size: more than EXIT_REASON_OF_WAIT */
+/* Shortens the daemon's message: the reason's sentence, or that with details after a colon. If that is too long, the
+ * details come first, and then the whole of a short sentence. size: more than EXIT_REASON_OF_WAIT */
 void exit_reason_of(enum reason reason, const char *sentence, char *text, size_t size);
 
 #endif

@@ -64,7 +64,7 @@ int fd_wait(int fd, short events, uint64_t deadline_ms)
 
 int fd_detach(int err)
 {
-	/* Without O_CLOEXEC: it may be one of the three */
+	/* Without O_CLOEXEC: it may be a standard descriptor */
 	int null = open("/dev/null", O_RDWR);
 
 	if (null < 0 || dup2(null, STDIN_FILENO) < 0 || dup2(null, STDOUT_FILENO) < 0 ||

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* fd.h: reading, writing and waiting to the end, whatever signals and short steps come between */
+/* fd.h: complete reads, writes and waits, despite signals and partial transfers */
 #ifndef COTDB_FD_H
 #define COTDB_FD_H
 
@@ -7,14 +7,14 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* Up to len bytes: fewer only at the end of the file. Their number, or -errno */
+/* Reads len bytes, or fewer at the end of the file. Returns their number, or -errno */
 ssize_t fd_read(int fd, void *p, size_t len);
-/* All of it: 0 or -errno */
+/* Writes all bytes. 0 or -errno */
 int fd_write(int fd, const void *p, size_t len);
-/* Until fd is ready for events, as poll() has them; -1 is never ready. deadline_ms: of monotonic_ms().
+/* Waits until fd is ready for events, as poll() has them; -1 is never ready. deadline_ms: of monotonic_ms().
  * 0, -ETIMEDOUT or -errno */
 int fd_wait(int fd, short events, uint64_t deadline_ms);
-/* Standard input and output become /dev/null; standard error err, or /dev/null when that is -1. 0 or -errno */
+/* Redirects standard input and output to /dev/null, and standard error to err (-1: /dev/null). 0 or -errno */
 int fd_detach(int err);
 
 /* An empty file in memory, for a child's output. It never has the number of a standard descriptor, which the child
@@ -23,7 +23,7 @@ int fd_memory(void);
 /* The same with these bytes in it, to be read from the start */
 int fd_memory_of(const void *p, size_t len);
 #define FD_TEXT_MAX_BYTES (64 << 20)
-/* All of a regular file, wherever its position is, with a NUL behind it; the caller's to free. len may be NULL.
+/* Reads a whole regular file, whatever its position, and appends a NUL; the caller's to free. len may be NULL.
  * NULL with errno, which is EFBIG above FD_TEXT_MAX_BYTES; *len is 0 then. */
 char *fd_text(int fd, size_t *len);
 

@@ -20,7 +20,7 @@ static inline char *hex_encode(struct slice bytes)
 	return text;
 }
 
-/* Into buffer, until that is full or the digits end */
+/* Decodes into buffer, until that is full or the digits end */
 static inline struct slice hex_decode(const char *text, uint8_t *buffer, size_t size)
 {
 	const char *digits = HEX_DIGITS;

@@ -48,15 +48,15 @@ static inline uint64_t monotonic_ms(void)
 	return ms - p->skipped_ms;
 }
 
-/* then_ms 0: it has not happened, and no time has passed */
+/* The time since then_ms; 0 if then_ms is 0, which means never */
 static inline uint64_t ms_since(uint64_t now_ms, uint64_t then_ms)
 {
 	return then_ms != 0 && now_ms > then_ms ? now_ms - then_ms : 0;
 }
 
-/* From now on, for the whole process, of which only one thread may read the clock */
+/* Leaves out pauses from now on, in the whole process. Only one thread may then read the clock. */
 void monotonic_skip_pauses(void);
-/* The time-out for one poll() of a wait that is to take so long; -1: for ever */
+/* The timeout for one poll() within a wait of ms; ms -1: for ever */
 int monotonic_wait_ms(int ms);
 
 #endif

@@ -9,20 +9,20 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-/* A number may be given to another process once this one is gone; number and start together not */
+/* A pid can be reused, but pid and start time together are unique */
 struct process {
 	pid_t pid, parent, group, session;
 	uint64_t start; /* in the kernel's ticks since boot */
 	char state, program[64];
 };
 
-/* The next process in "/proc", or in another folder with a file for each; 0: that was all */
+/* The next process in "/proc", or in another directory with a file for each; 0 at the end */
 pid_t proc_next(DIR *proc);
 /* The start of a file of /proc/PID, as text; "" when the process is gone */
 void proc_read(pid_t pid, const char *name, char *text, size_t size);
 /* /proc/PID/stat; false when the process is gone */
 bool proc_stat(pid_t pid, struct process *p);
-/* What is behind "NAME:" in /proc/PID/status; "" when there is no such line */
+/* The value after "NAME:" in /proc/PID/status; "" when there is no such line */
 void proc_status(pid_t pid, const char *name, char *value, size_t size);
 
 #endif

@@ -29,7 +29,7 @@ int run_file_restore(int *fd, const char *path, bool is_locked)
 
 	if (fstat(*fd, &held) != 0)
 		return -errno;
-	/* Not by opening it: to close any descriptor of the file would end the lock */
+	/* Do not open the file: closing any descriptor of it would release the lock */
 	if (lstat(path, &named) == 0 && named.st_dev == held.st_dev && named.st_ino == held.st_ino)
 		return 0;
 	copy = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);

@@ -19,7 +19,7 @@ struct samba_open {
 	bool may_cache; /* it has an exclusive oplock, or a lease of any kind */
 };
 
-/* From the data of a lock in locking.tdb. 0, or -EBADMSG for an unknown format. */
+/* Parses the data of a lock in locking.tdb. 0, or -EBADMSG for an unknown format. */
 int samba_opens_parse(struct slice data, struct samba_entries *opens);
 /* False: there are no more */
 bool samba_open_next(struct samba_entries *opens, struct samba_open *open);
@@ -29,7 +29,7 @@ struct samba_range {
 	bool is_persistent;
 };
 
-/* From a record of brlock.tdb, and the flags of its header. 0, or -EBADMSG for an unknown format. */
+/* Parses a record of brlock.tdb, given the flags of its header. 0, or -EBADMSG for an unknown format. */
 int samba_ranges_parse(uint32_t flags, struct slice record, struct samba_entries *ranges);
 bool samba_range_next(struct samba_entries *ranges, struct samba_range *range);
 

@@ -84,7 +84,7 @@ const char *samba_string_read(struct cursor *in)
 	    size == 0 || offset != 0 || again != size || cursor_bytes(in, size, &text) ||
 	    memchr(text.p, '\0', size) != text.p + size - 1)
 		return NULL;
-	(void)cursor_skip(in, (4 - size % 4) % 4); /* the last one has none */
+	(void)cursor_skip(in, (4 - size % 4) % 4); /* the last string has no padding */
 	return (const char *)text.p;
 }
 

@@ -5,8 +5,7 @@
 
 #include <string.h>
 
-/* Takes the part of a character off the end, where UTF-8 was cut in the middle of one: JSON and Pacemaker's XML have no
- * place for that */
+/* Removes an incomplete UTF-8 character from the end, because JSON and Pacemaker's XML do not allow one */
 static inline void text_end(char *text)
 {
 	size_t len = strlen(text), first = len, bytes;

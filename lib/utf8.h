@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <string.h>
 
-/* Bytes of the character at p, and its number; 0: it is not in UTF-8 */
+/* Decodes the character at p into *number, and returns its length; 0: invalid UTF-8 */
 static inline size_t utf8_character(const uint8_t *p, size_t left, uint32_t *number)
 {
 	uint32_t c = p[0];
@@ -31,7 +31,7 @@ static inline size_t utf8_character(const uint8_t *p, size_t left, uint32_t *num
 	return c < least[n] || (c >= 0xD800 && c < 0xE000) || c > 0x10FFFF ? 0 : n;
 }
 
-/* The same, but 0 also for a control character, and for one that turns the direction of a line */
+/* The same, but 0 also for a control character, and for one that changes the direction of text */
 static inline size_t utf8_printable(const uint8_t *p, size_t left)
 {
 	uint32_t c = 0;

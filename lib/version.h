@@ -3,7 +3,7 @@
 #ifndef COTDB_VERSION_H
 #define COTDB_VERSION_H
 
-/* As 1a2b3c4d5e6f, with "-dirty" if files differed from it; empty unless this was built from git */
+/* The commit, as 1a2b3c4d5e6f, with "-dirty" if files differed from it; empty unless this was built from git */
 extern const char version_commit[];
 
 /* "1.2.3", or "1.2.3 (commit 1a2b3c4d5e6f)", in a static buffer */

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_devices.c: which nodes has no fencing device? After the loss of such a node the others wait
+ * cib_devices.c: which nodes have no fencing device? After the loss of such a node the others wait
  * for ever.
  *
- * Pacemaker's fencer takes a device for a node by pcmk_host_check ("Special Meta-Attributes for
+ * Pacemaker's fencer matches a device to a node by pcmk_host_check ("Special Meta-Attributes for
  * Fencing Resources" in Pacemaker Explained): static-list means the names in pcmk_host_list and
  * pcmk_host_map, and is the default where one of them is given; otherwise the device itself is
- * asked, or is good for every node. Only a static list proves anything here. A topology chooses among
+ * asked, or can fence every node. Only a static list proves anything here. A topology chooses among
  * the devices that are for the node (stonith_choose_peer()): it adds none.
  */
 #include "config.h"
@@ -14,8 +14,8 @@
 
 #include <strings.h>
 
-/* A name of pcmk_host_list ends at one of these; of pcmk_host_map at ':' or '=', and a port behind
- * that at the others */
+/* Separators. In pcmk_host_list a name ends at LIST_END. In pcmk_host_map it ends at ':' or '=', and the port after
+ * it at MAP_END. */
 #define LIST_END " \t\n;,"
 #define MAP_END	 " \t\n;"
 
@@ -87,8 +87,8 @@ static bool level_may_fence(const struct cib *cib, const char *devices, const ch
 	return true;
 }
 
-/* Where levels are for a node, its devices are tried in them only. Levels for a pattern or an
- * attribute are not looked at: they prove nothing against a node. */
+/* If a node has fencing levels, only their devices are tried. Levels for a pattern or an attribute are not
+ * evaluated, so they never count against a node. */
 static bool topology_may_fence(const struct cib *cib, const char *name)
 {
 	bool has_level = false;

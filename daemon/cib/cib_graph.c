@@ -1,17 +1,17 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * cib_graph.c: see cib_graph.h. A point is a resource of any kind, a tag, a template, or a resource
- * set. From the resource where a search begins two things spread:
+ * set. Two marks spread from the resource where a search begins:
  *
  *   done    what is complete only when that one is: whatever contains it
  *   after   what begins only then: what a constraint puts behind a point that is done, and all that
  *           is in it; and that is done later, too
  *
- * For places the same holds, with "runs there" for done and "goes there" for after.
+ * The same holds for colocation, with "runs there" for done and "goes there" for after.
  *
  * Resource sets, as the scheduler unpacks them (pcmk_sched_ordering.c, pcmk_sched_colocation.c): the
  * members of a set are each bound to the one before, unless it has sequential=false. Of two sets in
- * a row the second is ordered behind the first, but the first is placed where the second is.
+ * a row the second is ordered after the first, but the first is placed where the second is.
  */
 #include "config.h"
 #include "cib_graph.h"
@@ -37,7 +37,7 @@ struct cib_graph {
 	size_t n_points;
 	size_t *primitive; /* the point of each of the CIB's primitives, in their order */
 	size_t n_primitives;
-	struct edge *edges; /* by from, when it is complete */
+	struct edge *edges; /* sorted by `from` once the graph is complete */
 	size_t n_edges;
 	xmlHashTable *points; /* by id: the point's number + 1 */
 	bool is_out_of_memory;
@@ -53,7 +53,7 @@ static void edge_add(struct cib_graph *g, size_t from, size_t to, enum step step
 		*e = (struct edge){ from, to, step };
 }
 
-/* The point to is placed, or ordered, by from */
+/* Adds an edge: the point `to` is placed or ordered relative to `from` */
 static void follow(struct cib_graph *g, size_t from, size_t to)
 {
 	bool is_turned = g->relation == CIB_UNDER;
@@ -67,7 +67,7 @@ static void contain(struct cib_graph *g, size_t outer, size_t inner)
 	edge_add(g, outer, inner, DOWN);
 }
 
-/* The point of that id, made when it is new; without one always a new one */
+/* Finds or adds the point with that id. A NULL id always gets a new point. */
 static size_t point_of(struct cib_graph *g, const char *id)
 {
 	const xmlChar *key = (const xmlChar *)id;
@@ -142,7 +142,7 @@ static bool is_start(const char *action)
 	       strcasecmp(action, "promote") == 0;
 }
 
-/* Whether this order, or set of one, counts. An order that is not symmetrical does not hold for
+/* Whether this order constraint, or one of its sets, counts. An order that is not symmetrical does not hold for
  * stopping. */
 static bool order_counts(const struct cib_graph *g, const xmlNode *order)
 {
@@ -164,8 +164,8 @@ static bool is_about_places(const struct cib_graph *g)
 	return g->relation != CIB_AFTER && g->relation != CIB_NEEDS;
 }
 
-/* Whether it is about the same node, and not only the same value of a node attribute; and for any instance, and
- * not only a promoted one */
+/* Whether the colocation means the same node (not just the same value of a node attribute), and applies to any
+ * instance (not just a promoted one) */
 static bool is_plain(const xmlNode *colocation, const xmlNode *set)
 {
 	const char *by = attr_of(colocation, "node-attribute");
@@ -175,7 +175,7 @@ static bool is_plain(const xmlNode *colocation, const xmlNode *set)
 	       (role == NULL || strcasecmp(role, "Started") == 0);
 }
 
-/* Without a score it is 0, and does nothing; a resource set without one has its constraint's */
+/* A colocation without a score has 0, and no effect. A resource set without one inherits its constraint's. */
 static bool colocation_counts(const struct cib_graph *g, const xmlNode *colocation,
 			      const xmlNode *set)
 {
@@ -290,7 +290,7 @@ static size_t first_edge(const struct cib_graph *g, size_t from)
 	return low;
 }
 
-/* What is known of a point, and where it waits to be followed up, once for each of the two */
+/* The two marks of each point, and the points still to visit. A point is queued once for each mark. */
 struct search {
 	bool *is_done, *is_after;
 	size_t *todo, n_todo;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_graph.h: which resources come after which, and which are placed where which run, by all that
- * says so in a CIB: constraints, resource sets, groups, tags, templates.
+ * cib_graph.h: the order and colocation of resources, from all that affects them in a CIB: constraints, resource
+ * sets, groups, tags and templates.
  */
 #ifndef COTDB_CIB_GRAPH_H
 #define COTDB_CIB_GRAPH_H
@@ -11,7 +11,7 @@
 enum cib_relation {
 	CIB_AFTER, /* it starts after the other one, if both are to start (kind=Optional and more) */
 	CIB_NEEDS, /* it starts only after the other one, and stops before it (kind=Mandatory) */
-	CIB_WITH,  /* it runs only, or rather, where the other one does */
+	CIB_WITH,  /* it must or prefers to run where the other one does */
 	CIB_ONLY_WITH, /* it runs only where the other one does */
 	CIB_BESIDE,    /* as CIB_WITH, or it is in one group with something that has the relation */
 	CIB_UNDER,     /* as CIB_BESIDE, the other way: the other one runs where it does */
@@ -21,8 +21,8 @@ struct cib_graph;
 /* Borrows the CIB for as long as it lives; NULL: no memory */
 struct cib_graph *cib_graph_new(const struct cib *cib, enum cib_relation relation);
 void cib_graph_free(struct cib_graph *g);
-/* reached[i]: cib->primitives[i] has the relation to one of those for which from[] is true, perhaps
- * by way of others. 0 or -ENOMEM. */
+/* Sets reached[i] if cib->primitives[i] has the relation, directly or indirectly, to a primitive that is marked in
+ * from[]. 0 or -ENOMEM. */
 int cib_graph_reach(const struct cib_graph *g, const bool *from, bool *reached);
 /* bound[i]: cib->primitives[i] has the relation to anything, or anything to it. 0 or -ENOMEM */
 int cib_graph_bound(const struct cib_graph *g, bool *bound);

@@ -6,7 +6,7 @@
 #include "cib_private.h"
 #include "daemon/common/link_attribute.h"
 
-/* Its interface is not among those that the engine sees */
+/* Whether the address is in another network namespace, whose interfaces the engine cannot see */
 static bool is_in_namespace(const struct cib_primitive *p)
 {
 	struct cib_value v = cib_param(p, "network_namespace");

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_node.c: a node as Pacemaker's scheduler sees it: its kind, its attributes, and whether it is there.
+ * cib_node.c: a node as Pacemaker's scheduler sees it: its kind, its attributes, and whether it is online.
  *
- * Permanent attributes are in the configuration, transient ones in the status, and a transient one counts
- * before a permanent one of the same name (unpack_transient_attributes()).
+ * Permanent attributes are in the configuration, transient ones in the status, and a transient one overrides a
+ * permanent one of the same name (unpack_transient_attributes()).
  */
 #include "config.h"
 #include "cib_private.h"
@@ -75,7 +75,7 @@ const char *cib_node_attribute(const struct cib *cib, uint32_t nodeid, const cha
 	return node != NULL ? cib_node_value(node, name) : NULL;
 }
 
-/* From Pacemaker 2.1.7 on crmd is the time since when it is there (unpack_node_online()) */
+/* From Pacemaker 2.1.7 on, crmd holds the time when the node came online (unpack_node_online()) */
 bool cib_node_is_online(const struct cib_node *node)
 {
 	const char *state = node->state != NULL ? attr_of(node->state, "crmd") : NULL;
@@ -108,7 +108,7 @@ const char *cib_remote_node(const struct cib *cib, const struct cib_primitive *p
 	return is_connection ? p->id : cib_meta(cib, p, "remote-node").text;
 }
 
-/* NULL: there is no such node */
+/* The node's #kind; NULL: there is no such node */
 static const char *kind_of(const struct cib *cib, const char *name)
 {
 	const struct cib_node *node = cib_node_named(cib, name);
@@ -124,7 +124,7 @@ static const char *kind_of(const struct cib *cib, const char *name)
 	return NULL;
 }
 
-/* Whether an attribute is one that the admin gives to nodes for good. Then a node without it has none. */
+/* Whether the attribute is only ever set permanently, by the admin. Then its absence on a node is certain too. */
 static bool is_permanent(const struct cib *cib, const char *name)
 {
 	bool is_anywhere = false;
@@ -159,7 +159,7 @@ bool cib_attribute_is_fixed(const struct cib *cib, const char *node, const char 
 	return *value != NULL;
 }
 
-/* pe__unpack_resource(): maintenance counts before is-managed, of which all but "default" and true is false */
+/* As in pe__unpack_resource(): maintenance overrides is-managed, which is false unless it is true or "default" */
 enum cib_hands_off cib_primitive_hands_off(const struct cib *cib, const struct cib_primitive *p)
 {
 	const char *managed = cib_meta(cib, p, "is-managed").text;

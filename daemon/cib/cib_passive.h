@@ -6,8 +6,8 @@
 #include <string.h>
 #include "cib.h"
 
-/* There is one smbd, and neither it nor some Filesystem resource is a clone. The nodes then take turns with the
- * filesystem, so there is none for a lock. */
+/* Whether there is one smbd, and neither it nor some Filesystem resource is a clone. The nodes then take turns with
+ * the filesystem, so no shared one can hold a lock. */
 static inline bool cib_is_active_passive(const struct cib *cib)
 {
 	bool has_moving_filesystem = false;

@@ -10,7 +10,7 @@
  *   symmetric-cluster=false        a resource runs only where a constraint lets it
  *   resource-discovery=exclusive   the same, and only such constraints let it
  *
- * What may run only where another resource does is kept off with that. Each answer is one of no, maybe and
+ * A resource that must run with another is excluded wherever that one is. Each answer is one of no, maybe and
  * yes: a rule is decided when it is about what the admin has written down (cib_attribute_is_fixed()), and open when
  * it is about the time, or about what programs measure. tests/system/agent/test-cib-places compares with Pacemaker.
  */
@@ -60,8 +60,8 @@ static bool contains(const xmlNode *resource, const char *id)
 	return false;
 }
 
-/* What is said of a part of a clone holds for the clone (pcmk__find_constraint_resource()). What is said of
- * another member of a plain group has an influence. */
+/* A constraint on part of a clone applies to the clone (pcmk__find_constraint_resource()). One on another member of
+ * a plain group may have an effect. */
 static enum truth is_resource(const struct cib_primitive *p, const char *id)
 {
 	if (!contains(p->xml, id))
@@ -173,7 +173,7 @@ static enum truth expression_holds(const struct cib *cib, const xmlNode *e, cons
 {
 	static const struct {
 		const char *name, *type;
-		bool holds[3], holds_if_unset; /* when the node's is less, equal, greater */
+		bool holds[3], holds_if_unset; /* if the node's value is less, equal, greater */
 	} operations[] = {
 		{ "eq", "string", { false, true, false }, false },
 		{ "ne", "string", { true, false, true }, true },
@@ -286,8 +286,8 @@ static void score_add(struct place *at, enum truth counts, const char *score, bo
 		at->is_let_exclusively = either(at->is_let_exclusively, counts);
 }
 
-/* Of `crm_resource --ban`, which crmsh and pcs call (cli_resource_ban()). A server that is banned for a while may have
- * the only copy of the persistent databases. */
+/* Whether the constraint comes from `crm_resource --ban`, which crmsh and pcs call (cli_resource_ban()). A server that
+ * is banned for a while may have the only copy of the persistent databases. */
 static bool is_temporary(const xmlNode *location)
 {
 	const char *id = attr_of(location, "id");
@@ -295,7 +295,7 @@ static bool is_temporary(const xmlNode *location)
 	return id != NULL && strncmp(id, "cli-ban-", strlen("cli-ban-")) == 0;
 }
 
-/* set: the one that the resource is in, or the constraint itself */
+/* set: the resource set that contains the resource, or else the constraint itself */
 static void location_add(struct place *at, const xmlNode *location, const xmlNode *set,
 			 enum truth counts)
 {
@@ -307,7 +307,7 @@ static void location_add(struct place *at, const xmlNode *location, const xmlNod
 	counts = both(counts, both(role_counts(location), role_counts(set)));
 	if (child_of(location, "lifetime") != NULL || is_temporary(location))
 		counts = MAYBE;
-	/* One for a node that Pacemaker does not know is left out */
+	/* Pacemaker ignores a constraint for a node that it does not know */
 	if (is_exclusive)
 		at->has_exclusive = either(
 		    at->has_exclusive,
@@ -328,7 +328,7 @@ static void location_add(struct place *at, const xmlNode *location, const xmlNod
 	}
 }
 
-/* By the location constraints of its own */
+/* Whether the resource's own location constraints let it run on the node */
 static enum truth may_run(const struct cib *cib, const struct cib_primitive *p, const char *node)
 {
 	struct place at = {
@@ -393,7 +393,7 @@ bool cib_keeps_cotdb_off(const struct cib *cib, const char *node)
 	return p != NULL && cib_keeps_off(cib, (size_t)(p - cib->primitives), node);
 }
 
-/* Whether a colocation keeps it away from another resource, or goes by a node attribute */
+/* Whether a colocation keeps the resource away from another resource, or goes by a node attribute */
 static bool has_odd_colocation(const struct cib *cib, const struct cib_primitive *p)
 {
 	FOR_EACH_CHILD (n, child_of(cib_configuration(cib), "constraints"), "rsc_colocation") {

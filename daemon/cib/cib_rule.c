@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_rule.c: whether a set of values that stands under a <rule> counts (Pacemaker Explained,
- * "Rules"), and with that the value of a setting.
+ * cib_rule.c: whether a set of values with a <rule> applies (Pacemaker Explained,
+ * "Rules"), and so which value a setting has.
  *
- * What a rule says of the resource's agent or of the operation is decided here. The time and the
+ * Expressions about the resource's agent or the operation are evaluated here. The time and the
  * attributes of a node are not: such a set may count, and the setting's value is then open. In meta
  * attributes and in the cluster's options an expression about a node never holds, as there is none.
  *

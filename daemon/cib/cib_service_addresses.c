@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_service_addresses.c: which addresses move between the nodes with smbd.
+ * cib_service_addresses.c: finds the service addresses, which move between the nodes with smbd.
  *
- * Mostly an address is placed where smbd is. An admin may as well write it the other way round: crmsh
+ * Usually an address is placed where smbd is. An admin may as well write it the other way round: crmsh
  * makes "c_smbd with ip2 with ip1" of `colocation l inf: ip1 ip2 c_smbd`, and a group places its later
  * members where the first one is. Only constraints that lead from one to the other count: an NFS
- * server's address that is where the same filesystem is has nothing to do with smbd.
+ * server's address that is colocated with the same filesystem has nothing to do with smbd.
  */
 #include "config.h"
 

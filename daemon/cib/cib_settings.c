@@ -46,7 +46,7 @@ void *list_grow(void **list, size_t *n, size_t size)
 {
 	char *grown = *list;
 
-	/* Twice the room whenever it is full, which it is at powers of two */
+	/* The list is full when its length is a power of two, and then doubles */
 	if ((*n & (*n - 1)) == 0)
 		grown = reallocarray(*list, *n > 0 ? *n * 2 : 1, size);
 	if (grown == NULL)
@@ -78,7 +78,7 @@ xmlNode *cib_find(struct cib_reader *r, const char *name, const char *id)
 		     e = next_in_tree(e)) {
 			const char *own = e->type == XML_ELEMENT_NODE ? attr_of(e, "id") : NULL;
 
-			/* The first of several has it */
+			/* Of several elements with one id, the first wins */
 			if (own != NULL)
 				(void)xmlHashAddEntry2(r->ids, (const xmlChar *)own, e->name, e);
 		}
@@ -94,7 +94,7 @@ xmlNode *cib_resolve(struct cib_reader *r, xmlNode *n)
 	return ref == NULL ? n : cib_find(r, (const char *)n->name, ref);
 }
 
-/* A template's operation gives way to one of the same name and role; Started and no role are one */
+/* A resource's operation overrides its template's if name and role are the same. No role means Started. */
 static bool is_same_op(const xmlNode *a, const xmlNode *b)
 {
 	const char *role[2] = { attr_of(a, "role"), attr_of(b, "role") };
@@ -110,7 +110,7 @@ static bool is_same_op(const xmlNode *a, const xmlNode *b)
 	return strcmp(name[0], name[1]) == 0 && strcasecmp(role[0], role[1]) == 0;
 }
 
-/* Whether the resource has this operation of its template itself */
+/* Whether the resource overrides this operation of its template */
 static bool has_own_op(struct cib_reader *r, const xmlNode *resource, const xmlNode *op)
 {
 	const xmlNode *own = child_of(child_of(resource, "operations"), "op");
@@ -120,7 +120,8 @@ static bool has_own_op(struct cib_reader *r, const xmlNode *resource, const xmlN
 	return own != NULL;
 }
 
-/* As cib_resolve(), but only what is in the copy of the resource. An operation of the template that gives way is not. */
+/* As cib_resolve(), but only within the copy of the resource. That excludes a template's operation that is
+ * overridden. */
 static xmlNode *resolve(struct cib_reader *r, xmlNode *n, bool is_within)
 {
 	xmlNode *found = cib_resolve(r, n);
@@ -254,7 +255,7 @@ int cib_ops_add(struct cib_reader *r, struct cib_primitive *p, xmlNode *own, xml
 	int error = 0;
 
 	if (first != mine && first != theirs)
-		r->copy[0] = r->copy[1] = NULL; /* it has the reference, and not these */
+		r->copy[0] = r->copy[1] = NULL; /* the copy has only the reference */
 	for (xmlNode *o = child_of(first, "op"); o != NULL && error == 0;
 	     o = next_of(o->next, "op"))
 		error = op_add(r, p, o);

@@ -8,7 +8,7 @@
  *   cotdb-leaving=TIME       a third: a command is at work on the node, until then at most (since 1970)
  *   cotdb-ban-NODEID         a location constraint that keeps resources off the node until a time
  *
- * A transient attribute standby counts before the permanent one. `crm node standby NODE reboot` sets it, and
+ * A transient attribute standby overrides the permanent one. `crm node standby NODE reboot` sets it, and
  * `crm node online` leaves it behind as "off".
  *
  * An admin who brings a node back leaves the word behind, so it counts only beside standby=yes. crmsh and
@@ -16,7 +16,7 @@
  *
  * A ban ends by Pacemaker's own clock, also when cotdb runs nowhere; crm_resource --ban --lifetime
  * writes the same kind of rule for one resource (cli_resource_ban() in its source).
- * It is no standby with a rule, for an admin who puts the node on standby during a ban means it to
+ * It is not a standby with a rule, because an admin who puts the node on standby during a ban means it to
  * stay there.
  *
  * Fencing devices are left out of a ban. A node on standby still fences, but the fencer does not use a
@@ -99,8 +99,8 @@ void cib_standby(const struct cib *cib, uint32_t nodeid, int64_t now_s, struct c
 		s->is = STANDBY_BANNED;
 }
 
-/* All resources but those with a fencing device in them. Pacemaker matches the ids of the outermost
- * resources with an extended regular expression, and '!' turns it around (unpack_simple_location()). Of
+/* A pattern for all resources but those with a fencing device in them. Pacemaker matches the ids of the outermost
+ * resources with an extended regular expression, and '!' negates it (unpack_simple_location()). Of
  * the characters of an XML id only '.' is special there. The caller frees it; NULL: no memory. */
 static char *ban_pattern(const struct cib *cib)
 {

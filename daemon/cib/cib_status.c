@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_status.c: what a resource does on a node, by the history of operations that Pacemaker keeps in the CIB's status
- * section: what its last operation (by call-id) left. An instance of a clone has the resource's id, with ":0" and the
- * like behind it if they differ.
+ * cib_status.c: a resource's state on a node, from its last operation (by call-id) in the CIB's status section. A
+ * clone's instance has the resource's id, with a suffix such as ":0" if the instances differ.
  */
 #include "config.h"
 
@@ -42,7 +41,7 @@ static const char *degraded_why(const xmlNode *last)
 							       : NULL;
 }
 
-/* It bans the resource from no node. It has no fail count, so it stays in the history when it expires
+/* Such a failure bans the resource from no node. It has no fail count, so it stays in the history when it expires
  * (check_operation_expiry() of Pacemaker's scheduler), and counts here only until the next operation. */
 static bool is_soft_probe_failure(const xmlNode *op)
 {

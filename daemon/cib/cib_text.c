@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_text.c: from a file or a text to the tree of a CIB, or a sentence that says what it is instead
- * and which command gives the right file.
+ * cib_text.c: parses a file or a text as a CIB. If it is none, the error says what it is instead, and which command
+ * gives the right file.
  *
  * The text may come from anywhere, so it is parsed with nothing that reaches outside of it: a
  * document type declaration stops the parser at once (no entities, no external subset), the network
- * is off, size and depth are limited, also of what is unpacked.
+ * is off, size and depth are limited, also after decompression.
  */
 #include "config.h"
 #include "cib_private.h"
@@ -21,7 +21,7 @@
 
 #define GET_IT "'cibadmin --query >FILE' writes the whole CIB"
 
-/* A part of a CIB, as `cibadmin --query --scope` gives it */
+/* Whether the element is a section of a CIB, as `cibadmin --query --scope` prints it */
 static bool is_section(const char *name)
 {
 	static const char *const sections[] = {
@@ -72,7 +72,7 @@ static int cib_of_doc(xmlDoc *doc, struct cib **cib, char *error, size_t error_s
 	return code;
 }
 
-/* A document type declaration begins: nothing of it is read */
+/* Stops the parser at the start of a document type declaration */
 static void refuse_dtd(void *arg, const xmlChar *name, const xmlChar *external,
 		       const xmlChar *system)
 {
@@ -85,8 +85,8 @@ static void refuse_dtd(void *arg, const xmlChar *name, const xmlChar *external,
 	xmlStopParser(parser);
 }
 
-/* The configuration as crmsh (`crm configure show`) or pcs (`pcs config`) prints it: whether a line
- * begins with one of their words */
+/* Recognizes the output of `crm configure show` or `pcs config` by a keyword at the start of a line. Returns the
+ * tool's name, or NULL. */
 static const char *tool_of(const char *text, size_t len)
 {
 	static const struct {
@@ -187,7 +187,7 @@ struct bytes {
 	size_t len, size;
 };
 
-/* Room behind what is there; past CIB_MAX_BYTES there is none */
+/* Enlarges the buffer if it is full; fails beyond CIB_MAX_BYTES */
 static int bytes_grow(struct bytes *b)
 {
 	char *grown;
@@ -221,7 +221,7 @@ static int bytes_read(int fd, struct bytes *b)
 	}
 }
 
-/* *b becomes what it is when unpacked: several streams in a row are one, as for bunzip2 */
+/* Replaces *b by its decompressed bytes. Concatenated streams are joined, as by bunzip2. */
 static int bytes_unpack(struct bytes *b)
 {
 	struct bytes out = { .data = NULL };
@@ -242,7 +242,7 @@ static int bytes_unpack(struct bytes *b)
 			z.next_out = out.data + out.len;
 			z.avail_out = (unsigned int)(out.size - out.len);
 			result = BZ2_bzDecompress(&z);
-			/* It wants more, and there is none */
+			/* The input is truncated */
 			if (result == BZ_OK && before == 0 &&
 			    z.avail_out == (unsigned int)(out.size - out.len))
 				result = BZ_UNEXPECTED_EOF;

@@ -75,7 +75,7 @@ bool cib_is_member(const struct cib_corosync *corosync, const struct cib_node *n
 
 static void fencing_config_check(const struct inspection *l, bool allow_unfenced)
 {
-	/* Of two halves auto_tie_breaker leaves one quorate, two_node both (votequorum(5)) */
+	/* In an even split, auto_tie_breaker leaves one half quorate, and two_node both (votequorum(5)) */
 	bool is_tie = l->corosync->is_known && l->corosync->is_two_node;
 	struct cib_objection o = { .is_accepted = allow_unfenced && !is_tie };
 	const struct cib_primitive *stopped = cib_fencing_device(l->cib, true);
@@ -164,7 +164,7 @@ void cib_objections(const struct cib *cib, const struct cib_corosync *corosync, 
 	clone_max_check(&l);
 }
 
-/* arg: the objection that counts so far, with this node's id */
+/* Keeps the highest-ranking objection to this node in arg, which also holds the node's id */
 static void objection_keep_first(void *arg, const struct cib_objection *o)
 {
 	struct cib_objection *first = arg;

@@ -38,7 +38,7 @@ static enum truth primitive_is_unmanaged(const struct cib *cib, const struct cib
 	return NO;
 }
 
-/* unpack_rsc_op_failure(): with these a failure leads to no stop, and so never to a fencing */
+/* With these values of on-fail, a failure causes no stop, and so no fencing (unpack_rsc_op_failure()) */
 static bool primitive_is_left_failed(const struct cib *cib, const struct cib_primitive *p)
 {
 	for (size_t i = 0; i < p->n_ops; i++) {

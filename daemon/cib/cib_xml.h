@@ -12,7 +12,7 @@ static inline bool is_element(const xmlNode *n, const char *name)
 	return n->type == XML_ELEMENT_NODE && strcmp((const char *)n->name, name) == 0;
 }
 
-/* The next element of that name (NULL: of any) from n on, among its siblings */
+/* The first element with that name (NULL: any) among n and its later siblings */
 static inline xmlNode *next_of(xmlNode *n, const char *name)
 {
 	while (n != NULL && (n->type != XML_ELEMENT_NODE || (name != NULL && !is_element(n, name))))
@@ -28,7 +28,7 @@ static inline xmlNode *child_of(const xmlNode *parent, const char *name)
 #define FOR_EACH_CHILD(n, parent, name)                                                            \
 	for (xmlNode *n = child_of(parent, name); n != NULL; n = next_of((n)->next, name))
 
-/* What was read began with <cib>, or with <configuration> itself */
+/* The document's root is either <cib> or <configuration> */
 static inline const xmlNode *cib_configuration(const struct cib *cib)
 {
 	const xmlNode *root = xmlDocGetRootElement(cib->doc);
@@ -36,7 +36,7 @@ static inline const xmlNode *cib_configuration(const struct cib *cib)
 	return is_element(root, "cib") ? child_of(root, "configuration") : root;
 }
 
-/* Lent from the tree; NULL when absent */
+/* The attribute's value, lent from the tree; NULL when absent */
 const char *attr_of(const xmlNode *n, const char *name);
 
 #endif

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <corosync/cmap.h>
 
-/* The transports udp and udpu cannot: corosync does not start with a cipher on them */
+/* The transports udp and udpu cannot encrypt: corosync does not start with a cipher on them */
 static inline bool corosync_can_encrypt(cmap_handle_t cmap)
 {
 	char *transport = NULL;
@@ -19,7 +19,7 @@ static inline bool corosync_can_encrypt(cmap_handle_t cmap)
 	return is_knet;
 }
 
-/* crypto_cipher counts; without it `secauth: on` means aes256 (totem_get_crypto() in corosync). The
+/* crypto_cipher decides; without it `secauth: on` means aes256 (totem_get_crypto() in corosync). The
  * hash alone does not hide anything, and crypto_model only says whose code encrypts. */
 static inline bool corosync_is_encrypted(cmap_handle_t cmap)
 {

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cpg_members.h: who is in a CPG group. Up to corosync 3.1.10 a process can stay in it that is no
- * more: its node was lost in the very round of synchronisation in which it had come back, and
- * sync_abort() (exec/sync.c) kept its word for the next round. corosync drops it with the ring
- * after that, so mostly when the node is back. Until then everybody would wait for its answer.
+ * cpg_members.h: the members of a CPG group. Up to corosync 3.1.10 a dead process can stay in the group: its node
+ * was lost in the same round of synchronisation in which it had come back, and sync_abort() (exec/sync.c) kept its
+ * entry for the next round. corosync drops it with the ring after that, usually when the node is back. Until then
+ * all members would wait for its answer.
  */
 #ifndef COTDB_CPG_MEMBERS_H
 #define COTDB_CPG_MEMBERS_H
@@ -19,12 +19,11 @@ struct cpg_members {
 	size_t n;
 };
 
-/* The group has changed. What a new ring brings comes before that ring is told, so whoever joins
- * counts. */
+/* Notes a change of the group. corosync reports it before the ring that has caused it, so a joiner always counts. */
 void cpg_members_change(struct cpg_members *m, const struct cpg_address *members, size_t n,
 			const struct cpg_address *joined, size_t joined_n);
 
-/* The nodes of the ring. Returns whether others count now than before. */
+/* Notes the nodes of the ring. Returns whether that changes which members count. */
 bool cpg_members_ring(struct cpg_members *m, const uint32_t *nodeid, size_t n);
 
 #endif

@@ -15,7 +15,7 @@ int directory_make_parents(const char *path)
 	if (len >= sizeof(part))
 		return -ENAMETOOLONG;
 	memcpy(part, path, len + 1);
-	while (len > 0 && path[len - 1] == '/') /* a/b/ is b, too */
+	while (len > 0 && path[len - 1] == '/') /* a/b/ is the same as a/b */
 		len--;
 	for (size_t i = 1; i < len; i++) {
 		if (part[i] != '/')

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* directory.h: folders that the options name */
+/* directory.h: creates the directories that the options name */
 #ifndef COTDB_DIRECTORY_H
 #define COTDB_DIRECTORY_H
 
 #include <sys/types.h>
 
-/* A folder with that mode, and those above it with 0755, as far as they are missing. 0 or -errno, -ENOTDIR among them */
+/* Creates a directory with that mode and its parents with 0755, unless they exist. 0 or -errno, such as -ENOTDIR */
 int folder_make(const char *path, mode_t mode);
-/* Only those above it */
+/* Creates only the parents */
 int directory_make_parents(const char *path);
 
 #endif

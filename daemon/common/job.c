@@ -23,7 +23,7 @@
 #define STRAYS_MAX	 256U
 
 static LIST_HEAD(, job) running;
-/* Jobs that were running at STRAYS_MAX may add to them. One that does not fit stays a zombie. */
+/* Jobs that are running when STRAYS_MAX is reached may become strays too. One that does not fit stays a zombie. */
 static pid_t strays[4 * STRAYS_MAX];
 static size_t n_strays;
 
@@ -36,14 +36,15 @@ static bool group_begin(enum job_kind kind)
 	return setsid() > 0;
 }
 
-/* The end of the pipe is signalled as input (fcntl(2)). Unlike PR_SET_PDEATHSIG, this reaches the job's children. */
+/* Has SIGKILL sent when the pipe is closed, which counts as input (fcntl(2)). Unlike PR_SET_PDEATHSIG, this reaches the
+ * job's children. */
 static bool kill_pipe_arm(int fd)
 {
 	return fcntl(fd, F_SETOWN, -getpid()) == 0 && fcntl(fd, F_SETSIG, SIGKILL) == 0 &&
 	       fcntl(fd, F_SETFL, O_ASYNC) == 0;
 }
 
-/* The child forgets its parent's other jobs, so that it holds no leash and can have jobs of its own */
+/* The child forgets its parent's other jobs, so that it holds none of their kill pipes and can have jobs of its own */
 static bool child_prepare(enum job_kind kind, int out, int err, const int kill_pipe[2])
 {
 	int fd = fcntl(kill_pipe[0], F_DUPFD, KILL_PIPE_FD_MIN);
@@ -109,7 +110,7 @@ void job_kill(const struct job *j)
 	(void)kill(-j->pid, SIGKILL);
 }
 
-/* A program may have closed the leash, so its group is killed here, while the zombie still reserves the number */
+/* A program may have closed the kill pipe, so its group is killed here, while the zombie still reserves the number */
 static void job_reap(struct job *j)
 {
 	siginfo_t ended = { .si_pid = 0 };

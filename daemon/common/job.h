@@ -18,7 +18,7 @@
 #define JOB_EXIT_ERRNO                                                                             \
 	128 /* plus an errno: the exit code of a child that could not begin its work */
 
-/* All 0: there is none */
+/* All 0: no job */
 struct job {
 	LIST_ENTRY(job) link;
 	pid_t pid;
@@ -42,7 +42,8 @@ int job_spawn(struct job *j, enum job_kind kind, int (*work)(void *arg), void *a
 	      uint64_t now_ms);
 /* Sets has_ended of the jobs that have ended, and forgets the strays that have died. It does not wait. */
 void jobs_reap(void);
-/* Whether it has ended by that time of monotonic_ms(); 0 does not wait */
+/* Waits until the job has ended, or until that time of monotonic_ms(); 0 does not wait. Returns whether it has
+ * ended. */
 bool job_wait(struct job *j, uint64_t deadline_ms);
 /* Sends SIGKILL to the job and its children, unless it has ended */
 void job_kill(const struct job *j);

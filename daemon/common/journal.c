@@ -79,7 +79,7 @@ static uint32_t slot_checksum(const uint8_t slot[SLOT_BYTES])
 	return jenkins_hash(slice_of(slot + sizeof(uint32_t), SLOT_BYTES - sizeof(uint32_t)));
 }
 
-/* If that fails, as in a full /run, the event is only missing after a restart */
+/* If the write fails, as in a full /run, the event is only missing after a restart */
 static void slot_write(const struct journal_entry *e)
 {
 	uint8_t slot[SLOT_BYTES] = { 0 };
@@ -166,7 +166,7 @@ int journal_open(const char *run_dir, bool may_write)
 		return close(fd);
 	journal.has_file = true;
 	journal.fd = fd;
-	/* The oldest is in the first slot again */
+	/* Rewrite the file with the oldest entry in the first slot */
 	for (size_t i = 0; i < journal.n; i++)
 		slot_write(&journal.ring[i]);
 	return ftruncate(fd, (off_t)journal.n * SLOT_BYTES) == 0 ? 0 : -errno;
@@ -178,7 +178,7 @@ void journal_restore(void)
 		(void)run_file_restore(&journal.fd, journal.path, false);
 }
 
-/* Without what JSON would have to escape, so that the whole journal fits the answer to a control */
+/* Copies the text without characters that JSON would escape, so that the whole journal fits a control's answer */
 static void text_set(char *to, size_t size, const char *text)
 {
 	(void)snprintf(to, size, "%s", text != NULL ? text : "");

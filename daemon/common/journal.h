@@ -22,7 +22,7 @@ struct event_row {
 };
 extern const struct event_row event_rows[EVENT_KINDS];
 
-/* Nodes that see the same happening give it the same kind, node, subject and key. Any text may be NULL. */
+/* Nodes that see the same event give it the same kind, node, subject and key. Any text may be NULL. */
 struct event {
 	enum event_kind kind;
 	const char *node, *peer; /* names: the node that it is about, and another that took part */
@@ -33,8 +33,8 @@ struct event {
 
 struct journal_entry {
 	enum event_kind kind;
-	uint64_t at_us; /* journal_now_us(); no two entries have the same */
-	uint64_t count; /* of this kind so far */
+	uint64_t at_us; /* journal_now_us(); unique */
+	uint64_t count; /* events of this kind so far */
 	uint64_t key, duration_ms;
 	char node[64], peer[64], subject[80], text[208];
 };
@@ -42,14 +42,14 @@ struct journal_entry {
 /* Forgets all events, and reads those in the file. With may_write, new ones go there too. 0 or -errno; the journal
  * works without its file. */
 int journal_open(const char *run_dir, bool may_write);
-/* Makes the file again if it has been removed from a run_dir that exists */
+/* Recreates the file if it has been removed from a run_dir that exists */
 void journal_restore(void);
 /* Borrows *e until return. The sentence is for an admin, and never has the key or the value of a record. */
 void journal_add(const struct event *e, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-/* The oldest is number 0. Lent until the next journal_add(); NULL behind the last. */
+/* Entry number i, oldest first; NULL after the last. Lent until the next journal_add(). */
 const struct journal_entry *journal_at(size_t i);
-/* How many there have been, those that are forgotten included */
+/* The number of events of that kind so far, including forgotten ones */
 uint64_t journal_count(enum event_kind kind);
 /* The time since this machine's boot, and a number that tells that boot from others */
 uint64_t journal_now_us(void);

@@ -5,7 +5,7 @@
  *   LIST    newest first, and for hash chains. All 0 is an empty one.
  *   TAILQ   oldest first. It needs TAILQ_INIT(), and cannot be moved or copied.
  *
- * From both an element is removed without a search.
+ * Both remove an element without a search.
  */
 #ifndef COTDB_LIST_H
 #define COTDB_LIST_H

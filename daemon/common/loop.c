@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * loop.c: see the header. A turn costs what is ready, however many descriptors there are, because
+ * loop.c: see the header. The cost of a turn depends only on the descriptors that are ready, because
  * the engine has thousands of idle clients and few that are busy. (libqb's loop looks at all of its
  * entries in each turn.)
  *
- * Of thousands of clients all may be ready at once. What has news of the cluster, other nodes and the helpers does not
- * queue up behind them: those few descriptors are in an epoll of their own, too, which is looked at whenever a turn
+ * Thousands of clients may all be ready at once. The descriptors of corosync, other nodes and the helpers must not
+ * queue up behind them: these few are in an epoll of their own, too, which is polled whenever a turn
  * could not take all that was ready.
  *
  * A descriptor that is closed within a turn may come back as another connection at once, so an event
- * carries the generation of its entry. Timers are few, and a list in the order of their time.
+ * carries the generation of its entry. Timers are few, so they are in a sorted list.
  */
 #include "loop.h"
 
@@ -27,7 +27,7 @@
 enum { LOOP_BATCH = 64, LOOP_SIGNALS = 8, LOOP_SKIPS = 3 };
 
 struct entry {
-	loop_ready ready; /* NULL: it is free */
+	loop_ready ready; /* NULL: the entry is free */
 	void *data;
 	uint32_t generation;
 	bool is_background, is_first; /* first: in first_fd, too */
@@ -53,8 +53,8 @@ struct loop {
 	struct entry *entry; /* by descriptor */
 	size_t entries;
 	void *end_data;
-	loop_due at_end;    /* of this turn; NULL: nothing */
-	unsigned int skips; /* turns in a row without those in the background */
+	loop_due at_end;    /* called at the end of this turn, or NULL */
+	unsigned int skips; /* turns in a row that skipped the background descriptors */
 	TAILQ_HEAD(, timer) timers;
 	loop_timer last_timer;
 	struct signal signal[LOOP_SIGNALS];
@@ -84,7 +84,7 @@ static int entry_control(const struct loop *l, int op, int fd, int events)
 
 	if (epoll_ctl(l->epoll_fd, op, fd, &event) < 0)
 		return -errno;
-	/* where that fails it has to queue up, no more */
+	/* If this fails, the descriptor only loses its priority */
 	if (l->entry[fd].is_first)
 		(void)epoll_ctl(l->first_fd, op, fd, &event);
 	return 0;
@@ -209,8 +209,8 @@ void loop_timer_del(struct loop *l, loop_timer timer)
 	}
 }
 
-/* Calls those that are due; how long epoll may wait for the next one, -1: for ever. One that is added meanwhile is not
- * called before the descriptors, else one that always comes back at once would keep them waiting. */
+/* Calls the timers that are due. Returns how long epoll may wait for the next one; -1: for ever. A timer that is
+ * added meanwhile runs after the descriptors, so that one which keeps re-arming itself cannot starve them. */
 static int timers_run(struct loop *l)
 {
 	loop_timer last = l->last_timer;
@@ -304,7 +304,7 @@ void loop_free(struct loop *l)
 		return;
 	if (l->signals > 0) {
 		close(signal_fd);
-		signal_fd = -1; /* what comes now is nobody's */
+		signal_fd = -1; /* later signals are dropped */
 	}
 	TAILQ_EACH (t, &l->timers, link)
 		free(t);
@@ -321,7 +321,7 @@ void loop_stop(struct loop *l)
 	l->is_stopping = true;
 }
 
-/* Whether it was called */
+/* Returns whether the callback was called */
 static bool event_handle(struct loop *l, const struct epoll_event *event, bool is_background)
 {
 	int fd = (int)(uint32_t)event->data.u64;
@@ -332,7 +332,7 @@ static bool event_handle(struct loop *l, const struct epoll_event *event, bool i
 		return false;
 	if (x->ready(fd, (int)event->events, x->data) >= 0)
 		return true;
-	x = entry_get(l, fd); /* it may be another's by now */
+	x = entry_get(l, fd); /* the callback may have reused the number */
 	if (x != NULL && x->generation == event->data.u64 >> 32)
 		loop_del(l, fd);
 	return true;
@@ -359,7 +359,7 @@ void loop_run(struct loop *l)
 			break;
 		n = epoll_wait(l->epoll_fd, event, LOOP_BATCH, monotonic_wait_ms(timeout_ms));
 		if (n < 0 &&
-		    errno != EINTR) /* timers would go on, and hide that nothing is heard */
+		    errno != EINTR) /* timers would go on, and hide that no events arrive */
 			bug("cannot wait for events: %s", strerror(errno));
 		for (int i = 0; i < n; i++)
 			is_busy = event_handle(l, &event[i], false) || is_busy;

@@ -9,8 +9,8 @@
 #include "lib/cursor.h"
 #include "options.h"
 
-/* Reads the successors of now into next, which owns next->lines then. The texts of options that need a restart stay
- * where they are. 0; or -EINVAL, with a sentence in error, for a wrong value or another one of such an option */
+/* Parses the new options into next, which then owns next->lines. Options that need a restart keep their old strings.
+ * 0; or -EINVAL with a sentence in error, if a value is invalid or such an option has changed */
 int options_next(const struct options *now, const char *lines, struct options *next, char *error,
 		 size_t error_size);
 /* The same from the packet IPC_OPTIONS; the sentence is logged */
@@ -18,7 +18,7 @@ int options_receive(const struct options *now, struct cursor *c, struct options 
 /* Takes next, and frees the old texts. The log level is set if its option has changed: else that of `ctdb setdebug`
  * stays. */
 void options_replace(struct options *o, const struct options *next);
-/* For a helper, which keeps nothing that follows from them: both steps. 0 or -EINVAL */
+/* Both steps at once, for a helper that keeps no state derived from the options. 0 or -EINVAL */
 int options_reload(struct options *o, struct cursor *c);
 
 #endif

@@ -7,7 +7,7 @@
 
 #define DLMFS_NAME_MAX 31 /* USER_DLM_LOCK_ID_MAX_LEN of Linux's fs/ocfs2/dlmfs, less a NUL */
 
-/* Names become those of files in /dev, /sys and dlmfs */
+/* These names become file names in /dev, /sys and dlmfs */
 static bool is_name(const char *name, size_t len, size_t max)
 {
 	for (size_t i = 0; i < len; i++)

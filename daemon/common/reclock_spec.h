@@ -24,14 +24,14 @@ enum reclock_kind {
 
 struct reclock_spec {
 	enum reclock_kind kind;
-	const char *target; /* the value behind its prefix; points into it */
+	const char *target; /* points into the value, after its prefix */
 };
 
-/* NULL; or what the value would have to be, and the kind is RECLOCK_NONE, as it is for "" */
+/* Returns NULL, or the expected form if the value is invalid. The kind is RECLOCK_NONE then, and for "". */
 const char *reclock_spec_parse(const char *value, struct reclock_spec *spec);
 /* Whether the kernel keeps something of this lock, so that RECLOCK_LEAVE has to follow each engine */
 bool reclock_spec_needs_leave(const char *value);
-/* Whether it is a file on the cluster filesystem */
+/* Whether the lock is a file on the cluster filesystem */
 bool reclock_spec_is_file(const char *value);
 
 #endif

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* saved_file.c: copies of persistent databases that are kept beside them (saved_file.h) */
+/* saved_file.c: see saved_file.h */
 #include "saved_file.h"
 
 #include <ctype.h>
@@ -22,7 +22,7 @@ static bool is_number(const char *p, const char *end)
 	return p == end;
 }
 
-/* TIME or TIME-N, up to the end */
+/* Parses TIME or TIME-N, which must end the text */
 static bool time_read(const char *p, struct saved_file *k)
 {
 	size_t len = strlen(p);

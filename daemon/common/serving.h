@@ -3,7 +3,7 @@
  * serving.h: what cotdb-watch reports to the engine (doc/design/serving.md).
  *
  * The facts are for people and for `cotdb health`. They come as JSON objects, each when it has changed, and the engine
- * joins them without parsing them. The tests are the little of this that decides about addresses; they also go to the
+ * joins them without parsing them. The tests are the small part that decides about addresses; they also go to the
  * other nodes.
  */
 #ifndef COTDB_SERVING_H
@@ -24,7 +24,7 @@ enum serving_part {
 	PART_ACCOUNTS,
 	PART_SHARES,
 	PART_FINDINGS,
-	SERVING_PARTS = 16 /* with room for a newer cotdb-watch */
+	SERVING_PARTS = 16 /* spare numbers for a newer cotdb-watch */
 };
 #define SERVING_FACTS_MAX (1000U << 10) /* all parts; they fit the answer to a control */
 
@@ -39,9 +39,9 @@ struct serving_facts {
 	uint64_t reported_ms; /* 0: never */
 };
 
-/* The data of IPC_WATCH_FACTS. All parts of a report take effect together. 0, -EBADMSG, -ENOMEM */
+/* Takes the data of IPC_WATCH_FACTS. All parts of a report take effect together. 0, -EBADMSG, -ENOMEM */
 int serving_facts_take(struct serving_facts *f, struct cursor *c, uint64_t now_ms);
-/* One JSON object with the members of `head`, which has some, and of all parts; and a NUL */
+/* Writes one JSON object and a NUL. It has the members of `head`, which must not be empty, and those of all parts. */
 void serving_facts_write(const struct serving_facts *f, const char *head, struct writer *w);
 void serving_facts_free(struct serving_facts *f);
 
@@ -66,19 +66,19 @@ enum serving_impact {
 	IMPACT_NONE,	  /* only optional shares are affected */
 };
 
-/* As in the facts */
+/* The names that the facts use */
 extern const char *const serving_result_names[SERVING_FAILS + 1];
 extern const char *const serving_impact_names[IMPACT_NONE + 1];
 
 struct serving_test {
-	char name[SERVING_NAME_SIZE]; /* a mount's folder, or one of the above */
-	char why[SERVING_WHY_SIZE];   /* it fails: "does not answer" */
+	char name[SERVING_NAME_SIZE]; /* a mount point, or one of the above */
+	char why[SERVING_WHY_SIZE];   /* why it fails: "does not answer" */
 	enum serving_result result;
 	enum serving_impact impact;
 	bool is_shared; /* a shared filesystem is mounted there */
 };
 
-/* None: smbd does not run on that node, or nothing is known */
+/* Empty: smbd does not run on that node, or nothing is known */
 struct serving_tests {
 	struct serving_test *list;
 	size_t n;
@@ -87,7 +87,8 @@ struct serving_tests {
 #define SERVING_TESTS_BYTES (4 + SERVING_TESTS_MAX * (SERVING_NAME_SIZE + SERVING_WHY_SIZE + 16))
 /* u32 n, n x block (text name, text why, u8 result, u8 is_shared, u8 impact) */
 void serving_tests_write(const struct serving_tests *t, struct writer *w);
-/* Replaces *t, whose list is the caller's to free. 1: they are other ones; 0; -EBADMSG or -ENOMEM, and no change */
+/* Replaces *t; the caller frees its list. 1: the tests have changed; 0: they have not; -EBADMSG or -ENOMEM: *t is
+ * unchanged */
 int serving_tests_read(struct serving_tests *t, struct cursor *c);
 const struct serving_test *serving_test_find(const struct serving_tests *t, const char *name);
 
@@ -98,7 +99,7 @@ struct serving_mount {
 	char directory[SERVING_NAME_SIZE];
 	uint32_t having;  /* nodes with a shared filesystem there */
 	uint32_t working; /* ... on which it passes its test */
-	uint32_t failing; /* nodes that fail the test of that folder */
+	uint32_t failing; /* nodes that fail the test of that directory */
 };
 
 /* All 0: no other node has tests */
@@ -109,11 +110,11 @@ struct serving_mounts {
 
 /* Counts the tests of one more node */
 void serving_mounts_add(struct serving_mounts *m, const struct serving_tests *t);
-/* u32 nodes, u32 n, n x (text folder, u32 having, u32 working, u32 failing) */
+/* u32 nodes, u32 n, n x (text directory, u32 having, u32 working, u32 failing) */
 void serving_mounts_write(const struct serving_mounts *m, struct writer *w);
 /* 0 or -EBADMSG */
 int serving_mounts_read(struct serving_mounts *m, struct cursor *c);
-/* One that no node has, if the folder is not in the list */
+/* Never NULL: a directory that is not in the list gets an entry with all counts 0 */
 const struct serving_mount *serving_mount_find(const struct serving_mounts *m,
 					       const char *directory);
 

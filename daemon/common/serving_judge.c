@@ -51,7 +51,7 @@ static enum serving_extent extent_of(const struct serving_node *n)
 	return admits_nobody(n) ? SERVES_NOBODY : SERVES_SOME;
 }
 
-/* Of the test of that name. Where the node has no mount, the nearest mount above counts. */
+/* The result of the test with that name. Where the node has no mount, the nearest mount above counts. */
 static enum serving_result result_of(const struct serving_node *n, const char *name)
 {
 	const struct serving_test *found = serving_test_find(&n->tests, name);

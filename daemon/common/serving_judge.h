@@ -34,9 +34,10 @@ enum serving_extent {
 /* The tests are lent by the picture; NULL: there is none. Those with IMPACT_NONE are no faults. */
 struct serving_verdict {
 	enum serving_extent extent;
-	const struct serving_test *fault;     /* the worst */
-	const struct serving_test *avoidable; /* the worst that a better server is free of */
-	bool has_substitute;		      /* another server is no worse */
+	const struct serving_test *fault; /* the worst */
+	/* The worst fault that a better server does not have */
+	const struct serving_test *avoidable;
+	bool has_substitute; /* another server is no worse */
 };
 
 /* n: one of the picture's nodes */

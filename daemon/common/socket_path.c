@@ -105,7 +105,8 @@ static bool is_same_file(const char *a, const char *b)
 	return stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev && x.st_ino == y.st_ino;
 }
 
-/* As /var/run/ctdb/NAME and /run/ctdb/NAME, whether the file is there or not. Both paths are absolute. */
+/* Whether two absolute paths name one directory entry, which need not exist, as /var/run/ctdb/NAME and
+ * /run/ctdb/NAME do */
 static bool is_same_entry(const char *a, const char *b)
 {
 	const char *name_a = strrchr(a, '/'), *name_b = strrchr(b, '/');

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * space.c: see space.h. What is needed follows from how libtdb makes a file longer
+ * space.c: see space.h. The space needed follows from how libtdb makes a file longer
  * (tdb_expand_adjust): by a quarter, or a tenth of what is above 100 MiB, and by at least a hundred
- * times the record that has no room, or twice if that is above 100 KiB. A transaction may do this
+ * times the record that does not fit, or twice if that is above 100 KiB. A transaction may do this
  * twice: for its records, and for the old content of what it overwrites, which it keeps until it
  * has ended.
  */
@@ -27,7 +27,7 @@
 #define LOW_TIMES      4U
 #define RESTART_TIMES  2U
 #define RECORD_BYTES   (16ULL << 10) /* of a large record of Samba */
-/* What a small transaction changes besides: lists, headers */
+/* What a small transaction overwrites besides its records: lists and headers */
 #define OVERWRITE_BYTES (64ULL << 10)
 
 static uint64_t growth(uint64_t file_bytes, uint64_t record_bytes)
@@ -45,7 +45,7 @@ static uint64_t commit_bytes(uint64_t file_bytes, uint64_t records_bytes)
 	return grown + growth(file_bytes + grown, records_bytes + OVERWRITE_BYTES);
 }
 
-/* NAME.tdb.PNN, which grows; copies of it do not */
+/* Whether the name is NAME.tdb.PNN. Only those files grow; saved files do not. */
 static bool is_database(const char *file)
 {
 	const char *number = strstr(file, ".tdb.");
@@ -133,7 +133,7 @@ int space_look(const struct options *o, enum space_folder directory,
 	if (statvfs(s->path, &v) != 0 || statfs(s->path, &fs) != 0)
 		return -errno;
 	s->size_bytes = (uint64_t)v.f_blocks * v.f_frsize;
-	s->free_bytes = (uint64_t)v.f_bavail * v.f_frsize; /* as df tells it */
+	s->free_bytes = (uint64_t)v.f_bavail * v.f_frsize; /* as df reports it */
 	s->free_inodes = v.f_files != 0 ? v.f_ffree : UINT64_MAX;
 	s->need_bytes = directory_needed_bytes(directory, files);
 	s->need_inodes = INODES;
@@ -185,8 +185,8 @@ static int directory_write_error(const char *path)
 	return 0;
 }
 
-/* The volatile databases will be made anew, smaller than they were perhaps: what can never be free
- * is not waited for */
+/* The volatile databases are recreated, and may be smaller then. So a restart never waits for more space than can
+ * become free. */
 static uint64_t restart_needed_bytes(const struct space *s, enum space_folder directory,
 				     const struct space_files *had)
 {
@@ -205,7 +205,7 @@ bool space_is_back(const struct options *o, const struct space_files *had, char 
 		struct space s;
 
 		if (space_look(o, i, i == SPACE_VOLATILE ? had : &now, &s) != 0)
-			continue; /* starting tells what is wrong */
+			continue; /* the start will report the error */
 		s.need_bytes = restart_needed_bytes(&s, i, had);
 		s.need_inodes *= RESTART_TIMES;
 		if (s.write_error == 0)
@@ -265,7 +265,7 @@ bool space_for_log(int fd, uint64_t log_bytes, bool has_log)
 	if (file_space(fd, &file_bytes, &free_bytes) != 0)
 		return false;
 	needed = log_bytes + 2 * commit_bytes(file_bytes, log_bytes);
-	/* A new one leaves so much that no admin is warned because of it */
+	/* A new log must leave enough space not to cause a warning */
 	if (!has_log)
 		needed += file_bytes + LOW_TIMES * commit_bytes(file_bytes, RECORD_BYTES);
 	return free_bytes >= needed;
@@ -280,14 +280,14 @@ bool space_is_near_limit(int fd, uint64_t records_bytes)
 		   SPACE_FILE_LIMIT;
 }
 
-/* Such a record has its own page, the one of the record before it in its chain, and its neighbour's. New ones are
- * written side by side, and change the hash table. */
+/* Changing a record touches three pages: its own, that of its predecessor in the chain, and its neighbour's. New
+ * records are written side by side, and change the hash table. */
 int space_for_undo(int fd, uint64_t records_bytes, uint64_t changed_n)
 {
 	uint64_t saved = changed_n * 3 * 4096 + 2 * records_bytes + 4 * MIB, file_bytes, free_bytes;
 	int rc;
 
-	if (saved <= 16 * MIB) /* a file that has come to its end has room for that */
+	if (saved <= 16 * MIB) /* fits even a file at its size limit */
 		return 0;
 	rc = file_space(fd, &file_bytes, &free_bytes);
 	if (rc != 0)

@@ -79,7 +79,7 @@ int state_file_replace(const char *path, const struct state_text *t)
 		rc = -errno;
 	if (rc == 0 && rename(tmp, path) != 0)
 		rc = -errno;
-	if (rc != 0) /* what room it has taken is missing already, perhaps */
+	if (rc != 0) /* the disk may be short of the space that it takes */
 		unlink(tmp);
 	return rc == 0 ? state_folder_sync(path) : rc;
 }

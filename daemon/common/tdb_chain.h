@@ -14,13 +14,14 @@ struct chain_reader {
 	int rc;
 };
 
-/* A file in volatile_dir: the engine has created it with this hash function, and all its records have a header */
+/* Whether the file is in volatile_dir: the engine has created it with this hash function, and all its records have a
+ * header */
 static inline bool chain_is_checked(struct tdb_context *tdb)
 {
 	return (tdb_get_flags(tdb) & TDB_INCOMPATIBLE_HASH) != 0;
 }
 
-/* Only in such a file */
+/* Valid only if chain_is_checked() */
 static inline unsigned int chain_of_key(struct tdb_context *tdb, TDB_DATA key)
 {
 	return tdb_jenkins_hash(&key) % (unsigned int)tdb_hash_size(tdb);

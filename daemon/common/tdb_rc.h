@@ -6,9 +6,8 @@
 #include <errno.h>
 #include <tdb.h>
 
-/* Of a call that has failed, and before which errno was 0. libtdb has no code for a file that cannot be
- * made longer: it leaves that of the call before, and with posix_fallocate() no errno either
- * (tdb_expand_file()). */
+/* The -errno of a failed call; errno must have been 0 before it. When libtdb cannot extend a file, it leaves the
+ * previous call's error code, and with posix_fallocate() sets no errno either (tdb_expand_file()). */
 static inline int tdb_rc(struct tdb_context *tdb)
 {
 	switch (tdb_error(tdb)) {

@@ -26,9 +26,9 @@ struct tunable_setting {
 	uint32_t value;
 };
 
-/* The tunable of that name (upper and lower case alike; with or without its NUL), or -ENOENT */
+/* The tunable of that name (in any case; with or without its NUL), or -ENOENT */
 int tunable_by_name(struct slice name);
-/* Reads the next NAME=VALUE of a list with spaces or commas, and moves *list behind it. 1; 0: the list has ended;
+/* Reads the next NAME=VALUE of a list with spaces or commas, and moves *list past it. 1; 0: the list has ended;
  * -ENOENT: no such tunable; -EINVAL: no decimal number of 32 bits */
 int tunable_setting_next(const char **list, struct tunable_setting *setting);
 

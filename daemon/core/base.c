@@ -38,7 +38,7 @@ uint64_t core_now(struct core *c)
 	return c->ops->now_ms(c->world);
 }
 
-/* The same on every node: it maps keys to lmasters. Multiply and fold, 8 bytes at a time. */
+/* This hash must be the same on every node, because it maps keys to lmasters. Multiply and fold, 8 bytes at a time. */
 uint64_t core_hash(uint32_t db_id, struct slice key)
 {
 	const uint64_t k = 0x9E3779B97F4A7C15ULL;

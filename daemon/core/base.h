@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * base.h: struct core, as every layer of the core sees it. The folders here are the layers, the lowest first:
+ * base.h: struct core, as every layer of the core sees it. The directories here are the layers, the lowest first:
  *
  *   base.c, content.c   nodes, memory, log, time; which of two versions of a database counts
  *   wire/               packets, and the sessions that carry them; clients' messages
  *   membership/         which nodes are here and may be active: views, gates, fencing, links, the recovery lock
  *   databases/          which there are: attach, detach, wipe
  *   records/            where a record is, and its way from node to node
- *   replicas/           databases of which every node has all, and their commits
+ *   replicas/           databases that every node has in full, and their commits
  *   parts.c, core.c, status.c
  *
  * Each layer has one header with its state and its functions, which includes the header of the layer below. So the
@@ -32,7 +32,7 @@ struct generation {
 	struct pnn leader;
 	struct incarnation *inc; /* its members */
 	size_t n;
-	uint32_t before_generation, before_tag; /* of the one before; 0: there was none */
+	uint32_t before_generation, before_tag; /* of the previous generation; 0: there was none */
 };
 
 struct core {
@@ -47,7 +47,7 @@ struct core {
 	size_t scratch_size;
 
 	bool is_active;	    /* it is a member of a generation */
-	bool is_recovering; /* from the beginning of that until all members have swept (sweep.c) */
+	bool is_recovering; /* from the generation's start until all members have swept (sweep.c) */
 	bool is_frozen;	    /* it has lost quorum, and its clients are stopped */
 	bool is_retired;    /* it does nothing any more */
 	struct generation active;
@@ -85,7 +85,7 @@ static inline bool node_is_self(const struct core *c, struct pnn pnn)
 	return pnn.v == c->self.v;
 }
 
-/* NULL: nothing is known of it, or no node can have that number */
+/* NULL: the node is unknown, or the pnn is invalid */
 static inline struct node *node_find(const struct core *c, struct pnn pnn)
 {
 	return pnn_is_valid(pnn) ? c->node[pnn.v] : NULL;

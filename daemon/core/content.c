@@ -1,34 +1,33 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * content.c: what a database's content has behind it, and so which of two contents counts.
+ * content.c: the history of a database's version (its content), and so which of two versions counts.
  *
  * A database is committed to in a generation by all of its members, one commit after the other, so
  * within one generation a higher sequence number has all that a lower one has. The first commit of
- * the next generation puts an entry for the one before into the past (history_next()). So a content
- * covers another when it is further in the same generation, or has been through that one, up to
- * that commit. It can then take the other's place, and nothing is lost that was reported to a
- * client as stored.
+ * the next generation puts an entry for the one before into the history (history_next()). So a version covers another
+ * when it is further in the same generation, or has been through that one, up to that commit. It can then take the
+ * other's place, and nothing is lost that was reported to a client as stored.
  *
  * A node that was active in a generation has all of its commits that were reported to any client,
  * because a commit is reported only when every member has it. What a lost member has beyond those
  * does not count then, and the entry has "all" (CORE_EPOCH_ALL) in place of a number. A file that
  * was found on a disk may lack commits that were reported: it may have come from a backup.
  *
- * What is not certain is no ancestor: if a past was forgotten or never noted, the content that is
+ * An uncertain ancestor does not count: if a history was forgotten or never noted, the version that is
  * replaced becomes a saved file.
  */
 #include <errno.h>
 #include "content.h"
 
-/* Nothing was ever stored in it: each commit raises the sequence number, and what came from
- * elsewhere has a fingerprint */
+/* Whether nothing was ever stored. Each commit raises the sequence number, and a file from elsewhere has a
+ * fingerprint. */
 bool content_is_none(const struct core_content *a)
 {
 	return a->seq == 0 && (a->generation != 0 || a->tag == 0);
 }
 
-/* What cotdb has not committed to, as reported by a member whose version has no fingerprints: equal
- * names do not mean equal contents */
+/* Whether cotdb has not committed to the file, and the reporting member's release has no fingerprints. Equal
+ * versions then do not mean equal records. */
 static bool content_is_unnamed(const struct core_content *a)
 {
 	return a->generation == 0 && a->tag == 0 && a->seq != 0;

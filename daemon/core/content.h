@@ -5,17 +5,16 @@
 
 #include "core_types.h"
 
-/* False: it has no name that others could be told from */
+/* Whether the version can be distinguished from others */
 bool content_is_named(const struct core_content *a);
 bool content_is_none(const struct core_content *a);
-/* Records from elsewhere, without a sequence number */
+/* Whether the records came from elsewhere, without a sequence number */
 bool content_is_unnumbered(const struct core_content *a);
 /* As content_covers(), but also an empty b has to be in a's history */
 bool content_descends(const struct core_content *a, const struct core_history *past,
 		      const struct core_content *b);
 void history_add(struct core_history *past, struct core_epoch e);
-/* a is to be followed by a content of another generation: past, which was a's, becomes that one's
- */
+/* Turns a's history into that of its successor in another generation */
 void history_next(struct core_history *past, const struct core_content *a);
 
 #endif

@@ -7,7 +7,8 @@
 
 #define CORE_FLOORS_MAX (768U << 10) /* bytes of a table of floors */
 
-/* Before the group is joined: what floors_save() was given last. 0, or -EBADMSG: it is damaged, and ignored. */
+/* Passes in what floors_save() last stored; call it before the group is joined. 0, or -EBADMSG: the table is
+ * damaged, and ignored. */
 int core_floors_found(struct core *c, struct slice table);
 int core_members_found(struct core *c, struct slice members);
 /* The answer to floors_save(): 0 or -errno */
@@ -15,14 +16,15 @@ void core_floors_saved(struct core *c, int rc);
 
 enum core_witness_result {
 	CORE_WITNESS_DONE,
-	CORE_WITNESS_OUTDATED,	  /* not written: its highest number is not the one before */
+	/* Not written: the witness does not have the preceding number as its highest */
+	CORE_WITNESS_OUTDATED,
 	CORE_WITNESS_FULL,	  /* the table does not fit, and the witness has none now */
 	CORE_WITNESS_UNSUPPORTED, /* the filesystem keeps no extended attributes */
 	CORE_WITNESS_FAILED,
 };
 struct core_witness_answer {
 	enum core_witness_result result;
-	uint64_t number;    /* the highest that it has; 0: none */
+	uint64_t number;    /* the witness's highest number; 0: none */
 	struct slice table; /* that was read */
 	const char *error;
 };
@@ -30,10 +32,10 @@ struct core_witness_answer {
 void core_witness_answered(struct core *c, const struct core_witness_answer *a);
 
 #define CORE_ALL_DBS 0U
-/* An admin has the best replica of the active nodes served, though it is below the floor. A new generation follows,
- * unless the view changes first: then nothing has happened. While the data gate is closed, this opens it.
- * 0; -ENOENT: no such database waits for a version; -EAGAIN: the view is not active; -EOPNOTSUPP: a member runs an
- * older release; -EINVAL: the gate opens only for CORE_ALL_DBS. */
+/* Serves the best replica of the active nodes at an admin's request, though it is below the floor. A new generation
+ * follows, unless the view changes first: then nothing has happened. While the data gate is closed, this opens it. 0;
+ * -ENOENT: no such database waits for a version; -EAGAIN: the view is not active; -EOPNOTSUPP: a member runs an older
+ * release; -EINVAL: the gate opens only for CORE_ALL_DBS. */
 int core_accept_loss(struct core *c, uint32_t db_id);
 /* The same to stop reporting an accepted loss, because the missing version will never come back. With CORE_ALL_DBS the
  * skipped nodes are forgotten too. */
@@ -57,7 +59,7 @@ struct core_floor {
  * nodelist, or belong to the site that the witness was copied from. It keeps them, because they may be listed again. */
 struct node_set core_nodes_listed(const struct core *c, const struct node_set *nodes);
 #define CORE_UNLISTED " (not in the nodelist)" /* follows the name of any other node */
-/* Database number i of those that have either; NULL after the last. Lent until the next event. */
+/* Database number i of those that have a floor or an accepted loss; NULL after the last. Lent until the next event. */
 const struct core_floor *core_floor(const struct core *c, size_t i);
 
 /* This node leads, and has failed to bring that floor into the witness */

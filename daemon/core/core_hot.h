@@ -14,7 +14,7 @@ struct core_hot {
 	uint32_t moves_per_second; /* to this node */
 	size_t key_len;		   /* of the whole key */
 	uint8_t key[CORE_HOT_KEY];
-	uint64_t client[CORE_HOT_CLIENTS]; /* that it came for lately; they may be gone */
+	uint64_t client[CORE_HOT_CLIENTS]; /* recent requesters; they may be gone */
 	size_t client_n;
 };
 
@@ -23,13 +23,13 @@ static inline struct slice core_hot_key(const struct core_hot *h)
 	return slice_of(h->key, h->key_len < CORE_HOT_KEY ? h->key_len : CORE_HOT_KEY);
 }
 
-/* To be called about once a second: what was counted before counts half from now on */
+/* Call about once a second: halves all counts */
 void core_hot_second(struct core *c);
-/* The hottest of all databases in the last seconds, hottest first, at most size; returns how many */
+/* Lists up to `size` of the recently hottest records of all databases, hottest first; returns how many */
 size_t core_hot(struct core *c, struct core_hot *list, size_t size);
 /* The records of a database that were hottest since core_statistics_reset(), each at its peak; returns how many */
 size_t core_hot_peaks(struct core *c, uint32_t db_id, struct core_hot list[CORE_HOT_PEAKS]);
-/* Forgets those, and the numbers of each database that only `ctdb dbstatistics` shows */
+/* Resets the peaks, and the numbers of each database that only `ctdb dbstatistics` shows */
 void core_statistics_reset(struct core *c);
 
 #endif

@@ -17,7 +17,7 @@ struct core_member {
 };
 void core_membership(struct core *c, const struct core_member *m, size_t n, struct core_ring ring);
 void core_ring_id(struct core *c, struct core_ring ring); /* the ring changed, the group did not */
-/* These of config have changed */
+/* Updates these members of the config */
 void core_fencing_rules(struct core *c, bool fences_at_once, bool allow_unfenced, bool has_two_node,
 			uint32_t nodes);
 /* pnn: the nodes of that ring, whatever runs on them */
@@ -36,7 +36,7 @@ void core_revoked(struct core *c,
 void core_supervisor(struct core *c, struct pnn pnn, bool is_present, bool has_told);
 /* The name of a node, as the world knows it; the name in the node's own STATE has precedence */
 void core_node_named(struct core *c, struct pnn pnn, const char *name);
-/* It is in corosync's nodelist: named to the admin when it is missing */
+/* Whether the node is in corosync's nodelist. A listed node is reported to the admin when it is missing. */
 void core_node_listed(struct core *c, struct pnn pnn, bool is_listed);
 /* Pacemaker's configuration never lets the daemon run there: a cold start does not wait for it */
 void core_node_kept_off(struct core *c, struct pnn pnn, bool is_kept_off);
@@ -53,20 +53,20 @@ int core_confirm_off(struct core *c, struct pnn pnn);
 void core_started(struct core *c, struct incarnation inc);
 /* Its node was fenced after it had started. If it still runs, it is evicted. */
 void core_fenced(struct core *c, struct incarnation inc);
-/* Whether this node reaches Pacemaker's fencer; it does until this is called */
+/* Sets whether this node can reach Pacemaker's fencer; initially true */
 void core_fencer(struct core *c, bool is_there);
 /* By pnn, what in Pacemaker's configuration forbids a fencing (lib/veto.h); borrowed until return */
 void core_fencing_vetoes(struct core *c, const uint16_t vetoes[CORE_MAX_NODES]);
 /* An admin confirms that the absent nodes have nothing that has to be kept: the data gate opens, and
  * the best replicas of the nodes that are here are served */
 void core_begin(struct core *c);
-/* An admin wants a new generation, which begins at once, or a while after the last one if others are asked for all
- * the time. False: this changes nothing, since one is to begin in any case. */
+/* Starts a new generation for an admin: at once, or after a pause if such requests keep coming. False: one is about
+ * to begin anyway. */
 bool core_recover(struct core *c);
 void core_fence_failed(struct core *c, struct incarnation inc, const char *text);
 
-/* What persist() was given with this generation is on disk, or cannot be put there, which the world
- * has reported to the admin. This node sends no ACCEPT before that. */
+/* Reports that persist() has finished for this generation: the data is on disk, or the world has reported the
+ * failure to the admin. This node sends no ACCEPT before that. */
 void core_persisted(struct core *c, uint32_t generation);
 
 /* ---- helpers ---- */
@@ -82,11 +82,11 @@ enum core_reclock_result {
 struct core_reclock_id {
 	uint64_t dev, ino, size;
 };
-/* The answer to reclock_try, reclock_probe (HELD: it was got, and let go) or reclock_check. No answer is
- * noticed by the core itself (lock_timeout_ms). */
+/* The answer to reclock_try, reclock_probe (HELD: it was taken and released) or reclock_check. The core notices a
+ * missing answer by itself (lock_timeout_ms). */
 void core_reclock_result(struct core *c, enum core_reclock_result r, struct core_reclock_id id,
 			 const char *text);
-/* The helper has ended, and with it the lock: nothing that it was asked may be answered any more */
+/* The helper has exited, and the lock is lost. Its pending requests must not be answered any more. */
 void core_reclock_lost(struct core *c, const char *text);
 /* An admin wants another member to lead, and to take the lock over. NULL, or why this node cannot step down */
 const char *core_step_down(struct core *c);

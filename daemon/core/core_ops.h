@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* core_ops.h: what the world does for the core */
+/* core_ops.h: the operations that the core needs from its world, which is the engine or the simulator */
 #ifndef COTDB_CORE_OPS_H
 #define COTDB_CORE_OPS_H
 
@@ -25,7 +25,8 @@ struct core_ops {
 	/* A datagram that core_forward() sent on node from */
 	void (*forwarded)(void *world, struct pnn from_pnn, struct slice data);
 
-	/* Clients. data is lent until return, and so is again: the call, if it may succeed later; else NULL. */
+	/* Clients. data and `again` are lent until return. `again` is the call if a retry may succeed, and otherwise
+	 * NULL. */
 	void (*call_reply)(void *world, uint64_t client, uint32_t reqid, struct slice data);
 	void (*call_error)(void *world, uint64_t client, uint32_t reqid,
 			   const struct core_call *again, const char *text);
@@ -82,12 +83,12 @@ struct core_ops {
 	void (*traverse_read)(void *world, const struct core_traverse_read *r);
 	void (*traverse_cancel)(void *world, uint64_t cookie);
 
-	/* Persistent and replicated databases, of which every node has all. Slow, so nothing is done
+	/* Persistent and replicated databases, which every node has in full. Slow, so nothing is done
 	 * inside these calls but db_content, which is for a database that is open now. check: may
-	 * these records (a rec_buffer, lent until return) be stored? is_lost: what the file holds
-	 * will be kept aside, which needs room, too. apply: make the change in one transaction, durably. Each is
-	 * answered once, by core_commit_checked() or core_commit_applied() with its ticket; of a
-	 * database there is one apply or write at a time, in this order.
+	 * these records (a rec_buffer, lent until return) be stored? is_lost: the file will be saved first, which needs
+	 * space too. apply: make the change in one transaction, durably. Each is answered once, by
+	 * core_commit_checked() or core_commit_applied() with its ticket; of a database there is one apply or write at
+	 * a time, in this order.
 	 * send: read all of it to core_transfer_part(); it does not change while that is wanted. is_paced: the receiver
 	 * calls core_transfer_taken(), which comes back here as taken. receive: one more
 	 * part of what another node has sent, of a newer cookie: forget the older; with is_last:
@@ -101,25 +102,24 @@ struct core_ops {
 			      bool is_paced);
 	void (*transfer_taken)(void *world, uint32_t db_id, struct pnn to_pnn, uint64_t cookie,
 			       uint64_t bytes);
-	/* Is offered the last part first. True: it has taken that, and does what takes long without changing the file,
-	 * for no view waits for it yet. Then core_transfer_prepared(), and receive() with an empty last part. */
+	/* Is offered the last part first. True: it has taken the part, and now does the slow work without changing
+	 * the file, while no view waits for it. core_transfer_prepared() follows, and then receive() with an empty
+	 * last part. */
 	bool (*transfer_prepare)(void *world, uint32_t db_id, uint64_t cookie, struct slice part);
 	void (*transfer_receive)(void *world, uint32_t db_id, uint64_t cookie, struct slice part,
 				 bool is_last);
-	/* The past of what a database's file holds, as db_content(): what was noted last for a
-	 * content of that generation and tag; n is 0 when nothing was */
+	/* The history of the file's version, under the same conditions as db_content(): the last one noted for that
+	 * generation and tag. n is 0 if there is none. */
 	void (*db_history)(void *world, uint32_t db_id, struct core_history *h);
-	/* h is the past of every content of that generation and tag that this file will have.
-	 * Durable before what is applied or written next; of the content that the file has until
-	 * then the note stays. Lent until return. */
+	/* Notes h as the history of every version with that generation and tag. It is durable before the next apply
+	 * or write, and the history of the file's current version is kept. Lent until return. */
 	void (*history_note)(void *world, uint32_t db_id, uint32_t generation, uint32_t tag,
 			     const struct core_history *h);
-	/* What receive() replaces next may be the only copy of something that was reported to a
-	 * client as stored: a copy of the file is kept aside first, durably, unless its records are
-	 * those that come. When that fails nothing is replaced, and core_transfer_written() has the
-	 * error. */
+	/* The file that receive() replaces next may have the only copy of an acknowledged commit. So it is first
+	 * saved durably, unless its records equal the incoming ones. If that fails, nothing is replaced, and
+	 * core_transfer_written() gets the error. */
 	void (*transfer_keeps)(void *world, uint32_t db_id);
-	/* Of a persistent database's file, while nothing is being written */
+	/* The checksum of a persistent database's file, while nothing is being written */
 	struct core_checksum (*db_checksum)(void *world, uint32_t db_id);
 	/* Floors; a table is lent until return. floors_save: durably replace this node's list of members, unless that
 	 * is empty, and then its table; then core_floors_saved(). The witness gets one question at a time, which
@@ -128,10 +128,10 @@ struct core_ops {
 	void (*floors_save)(void *world, struct slice table, struct slice members);
 	void (*witness_read)(void *world, bool is_poll);
 	void (*witness_write)(void *world, uint64_t number, struct slice table);
-	/* What core_commit() was asked for has ended: 0, or CTDB's status and why */
+	/* The result of core_commit(): 0, or CTDB's status and the reason */
 	void (*committed)(void *world, uint64_t client, uint32_t reqid, int status,
 			  const char *text);
-	/* What core_push_await() waited for is on all nodes */
+	/* The pushes that core_push_await() waited for have reached all nodes */
 	void (*pushed)(void *world, uint64_t client, uint32_t reqid);
 
 	/* Volatile databases: stop the clients (all-record lock), let them go on. core_frozen()
@@ -139,7 +139,7 @@ struct core_ops {
 	void (*freeze)(void *world);
 	void (*unfreeze)(void *world);
 	/* This incarnation was evicted or has failed: stop serving, have the supervisor retire the
-	 * files, start anew as another incarnation. Nothing is called after this. */
+	 * files, start again as another incarnation. Nothing is called after this. */
 	void (*retire)(void *world, enum reason why, const char *text);
 
 	/* Recovery lock, answered by core_reclock_result() / core_reclock_lost() */
@@ -153,10 +153,10 @@ struct core_ops {
 	void (*fence_watch)(void *world, struct incarnation inc);
 	void (*fence_request)(void *world, struct incarnation inc);
 
-	/* Keep over a restart (each ACTIVATE): which incarnations may be active in the newest
-	 * generation. core_persisted() follows; of several in a row, for the last one at least. */
+	/* Stores durably, at each ACTIVATE, which incarnations may be active in the newest
+	 * generation. core_persisted() follows; after several calls in a row, at least for the last. */
 	void (*persist)(void *world, const struct core_past *past);
-	/* What core_leave() has begun is over: nothing is called after this. Whatever the result is, this
+	/* core_leave() has finished: nothing is called after this. Whatever the result is, this
 	 * engine ends now, and its databases are retired. */
 	void (*drained)(void *world, enum core_drain_end how);
 	/* Something that core_status() reports has changed */

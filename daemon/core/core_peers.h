@@ -35,13 +35,13 @@ void core_peer_sent(struct core *c, struct pnn pnn, size_t len_bytes);
 void core_register(struct core *c, uint64_t client, uint64_t srvid);
 int core_deregister(struct core *c, uint64_t client, uint64_t srvid); /* -ENOENT */
 bool core_is_registered(const struct core *c, uint64_t client, uint64_t srvid);
-/* To a pnn, CORE_CURRENT_NODE or a broadcast; 1: congested, as core_call() */
+/* Sends a message to a pnn, CORE_CURRENT_NODE or a broadcast; 1: congested, as core_call() */
 int core_message(struct core *c, uint32_t dest, uint64_t srvid, struct slice data);
-/* Any bytes to the world of another member, active or not, in order with everything else. 0, or 1:
- * taken, but much is queued for that member; take no more from the source of this until
+/* Sends any bytes to the world of another member, active or not, in order with everything else. 0, or 1:
+ * taken, but much is queued for that member; read no more from their source until
  * core_is_peer_congested() is false. -EHOSTUNREACH: no member; -EMSGSIZE: above CORE_MAX_RECORD */
 int core_forward(struct core *c, struct pnn pnn, struct slice data);
-/* This node's numeric address from now on. If it is another, the members learn it in a new view. */
+/* Sets this node's numeric address. If it has changed, the members learn it in a new view. */
 void core_set_address(struct core *c, const char *address);
 /* Whether much is queued for a member; false for any other node */
 bool core_is_peer_congested(const struct core *c, struct pnn pnn);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * core_restore.h: `ctdb wipedb` and `ctdb restoredb`, step by step: who may do the next one, and when
- * it is given up (replicas/restore.c). What they come to is core_wipe() or core_replace(), which the
+ * it is given up (replicas/restore.c). They end in core_wipe() or core_replace(), which the
  * world calls.
  */
 #ifndef COTDB_CORE_RESTORE_H
@@ -25,7 +25,7 @@ struct core_restore {
 	const struct fsm_log *log;
 	uint32_t db_id;
 	struct pnn from_pnn;
-	uint64_t client; /* of this node; 0: the command is another's, and this node only counts */
+	uint64_t client; /* 0: the command runs on another node, and this one only counts */
 	bool is_volatile;
 	uint32_t reqid; /* whose answer waits for core_wipe() */
 	uint64_t deadline_ms;
@@ -34,7 +34,7 @@ struct core_restore {
 	uint8_t *records; /* as in a rec_buffer, without its head */
 	size_t len, size;
 };
-/* All 0: there is none */
+/* All 0: no restore is running */
 struct core_restores {
 	struct core_restore restore[CORE_RESTORES_MAX];
 };
@@ -53,7 +53,7 @@ enum core_restore_verdict {
 	CORE_RESTORE_NOT_WHOLE,
 	CORE_RESTORE_IS_BUSY, /* core_wipe() goes on */
 };
-/* What a step says of itself */
+/* The parameters of a step */
 struct core_restore_step {
 	uint32_t db_id;
 	struct pnn from_pnn;
@@ -64,13 +64,13 @@ struct core_restore_step {
 enum core_restore_verdict core_restore_freeze(struct core_restores *all,
 					      const struct core_restore_step *step,
 					      bool is_volatile);
-/* The one that a later step belongs to, for the functions below. It lives until core_restore_end(). */
+/* Finds the restore that a later step belongs to, for the functions below. It lives until core_restore_end(). */
 enum core_restore_verdict core_restore_of(struct core_restores *all,
 					  const struct core_restore_step *step,
 					  struct core_restore **x);
 void core_restore_begin(struct core_restore *x);
 enum core_restore_verdict core_restore_wipe(struct core_restore *x);
-/* Records may come from here on, as messages to this srvid, until confirm, which tells x->count */
+/* From now on records arrive as messages to this srvid, until the confirm step, which reports x->count */
 enum core_restore_verdict core_restore_push(struct core_restores *all, struct core_restore *x,
 					    uint64_t srvid);
 enum core_restore_verdict core_restore_confirm(struct core_restore *x);
@@ -79,19 +79,19 @@ enum core_restore_verdict core_restore_confirm(struct core_restore *x);
 enum core_restore_duty { CORE_RESTORE_COUNTS, CORE_RESTORE_WIPES, CORE_RESTORE_REPLACES };
 enum core_restore_verdict core_restore_commit(struct core_restore *x, uint32_t reqid,
 					      enum core_restore_duty *duty);
-/* Whether its client may end it now; else core_wipe() goes on */
+/* Whether the client may end the restore now; false while core_wipe() is running */
 bool core_restore_may_end(const struct core_restore *x);
 
 bool core_restore_is_running(struct core_restores *all, uint32_t db_id);
-/* The one whose records are messages to this srvid; NULL */
+/* The restore that receives its records at this srvid, or NULL */
 struct core_restore *core_restore_pushing(struct core_restores *all, uint64_t srvid);
-/* So many well-formed records have come. 0; -EFBIG, -ENOMEM: they do not count */
+/* Adds `count` well-formed records. 0; -EFBIG or -ENOMEM: they were not added */
 int core_restore_add(struct core_restore *x, struct slice records, uint32_t count, uint64_t now_ms);
-/* core_wipe() has ended, well or not. NULL: nobody waits for that */
+/* Reports the end of core_wipe(), successful or not. Returns the restore that waits for it, or NULL. */
 struct core_restore *core_restore_wiped(struct core_restores *all, uint32_t db_id, uint64_t now_ms);
 
-/* One that is to be given up, and ended, because its client is gone, or because nothing was heard of it
- * for too long; NULL: there is none */
+/* Each finds a restore that the caller has to end: its client is gone, or has been silent for too long. NULL: there
+ * is none */
 struct core_restore *core_restore_abandoned(struct core_restores *all, uint64_t client);
 struct core_restore *core_restore_overdue(struct core_restores *all, uint64_t now_ms);
 void core_restore_end(struct core_restore *x);

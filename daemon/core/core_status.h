@@ -44,7 +44,7 @@ struct core_node_status {
 	uint64_t queued_bytes;
 	uint64_t silent_since_ms; /* when it last acknowledged data; 0: it does, or never has */
 };
-/* Where a recovery is; the later ones happen beside the work, without a call that waits for them */
+/* The phases of a recovery. The later ones run in the background, and no call waits for them. */
 enum core_phase {
 	CORE_PHASE_OUT,	       /* this node is in no group */
 	CORE_PHASE_GATHER,     /* members have not sent their STATE */
@@ -52,18 +52,17 @@ enum core_phase {
 	CORE_PHASE_ACTIVATION, /* members have not accepted the plan */
 	CORE_PHASE_SWEEP,      /* members have not reported all of their records */
 	CORE_PHASE_ADOPTION,   /* this lmaster has orphans left */
-	CORE_PHASE_CONTENT,    /* this node fetches databases of which it has to have all */
+	CORE_PHASE_CONTENT,    /* this node fetches persistent or replicated databases */
 	CORE_PHASE_OVER,
 	CORE_PHASE_COUNT
 };
-/* The recovery that is going on, or the last one: when what has happened, as now_ms(); 0: not yet,
- * or not at all */
+/* The times of the current or last recovery, as now_ms(); 0: that has not happened */
 struct core_recovery {
 	uint32_t generation;		 /* that it has led to */
 	uint32_t restarts;		 /* by a new view before it was over */
 	uint64_t begin_ms;		 /* the group changed */
 	uint64_t told_ms;		 /* all members had sent their STATE */
-	uint64_t unfenced_ms, fenced_ms; /* departed ones were waited for; no more */
+	uint64_t unfenced_ms, fenced_ms; /* start and end of the wait for departed nodes */
 	uint64_t active_ms, swept_ms;
 };
 /* One member is lost and not fenced yet (doc/design/doubt.md) */
@@ -94,18 +93,18 @@ struct core_status {
 	struct core_recovery recovery;
 	struct core_doubt doubt;
 	enum core_drain
-	    drain; /* DRAINED: the last look at all files has found nothing that this node owns */
+	    drain; /* DRAINED: the last pass over all files found no record that this node owns */
 	uint64_t drain_since_ms;
 #define CORE_NUMBER(member, ...) uint64_t member;
 #include "lib/number.def"
 };
 void core_status(const struct core *c, struct core_status *s);
-/* Node number i of those known, by pnn; -ENOENT behind the last */
+/* Node number i of those known, by pnn; -ENOENT after the last */
 int core_node_status(const struct core *c, size_t i, struct core_node_status *s);
 /* Whether a node is active in the current generation */
 bool core_node_is_active(const struct core *c, struct pnn pnn);
-/* Whether something that was active on a node may still be at work there: it is a member, or is
- * gone and not known to have ended (invariant I5) */
+/* Whether an incarnation that was active on the node may still be running: it is a member, or has departed and is
+ * not known to have ended (invariant I5) */
 bool core_may_live(const struct core *c, struct pnn pnn);
 /* The generation that this node is active in, or was; 0: never */
 uint32_t core_generation(const struct core *c);

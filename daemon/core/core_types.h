@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* core_types.h: what the core and its world speak of: incarnations, records, contents */
+/* core_types.h: the types that the core shares with its world: incarnations, records and versions */
 #ifndef COTDB_CORE_TYPES_H
 #define COTDB_CORE_TYPES_H
 
@@ -11,10 +11,10 @@
 #include "pnn.h"
 
 #define CORE_KEY_SIZE	    32	/* bytes of the secret that proves a peer */
-#define CORE_TABLE_KEY_SIZE 16	/* ... of the one that its table's fingerprints are made with */
+#define CORE_TABLE_KEY_SIZE 16	/* bytes of the key for the table's fingerprints */
 #define CORE_NAME_SIZE	    256 /* node name, database name, address: with NUL */
 #define CORE_MAX_RECORD	    (64U << 20)
-#define CORE_MAX_KEY	    (63U << 10) /* with what goes along it fits a packet of ipc.h */
+#define CORE_MAX_KEY	    (63U << 10) /* fits a packet of ipc.h with the other fields */
 #define CORE_MAX_DBS	    1024
 #define CORE_MAX_COMMIT	    (256U << 20) /* as much as a client can send */
 
@@ -24,7 +24,7 @@ struct incarnation {
 	struct pnn pnn;
 	uint64_t boot_id;
 };
-/* In the boot ids that supervisors make up for unknown incarnations, and in no other */
+/* This bit is set only in the boot ids that supervisors make up for unknown incarnations */
 #define BOOT_ID_MADE_UP (1ULL << 63)
 
 static inline bool incarnation_equal(struct incarnation a, struct incarnation b)
@@ -43,8 +43,8 @@ static inline bool incarnation_is_in(const struct incarnation *list, size_t n,
 /* What a node knows about the newest generation when it starts again */
 struct core_past {
 	uint32_t generation;
-	bool
-	    is_outside; /* it was not in that: others reported it. It may lack what was committed there. */
+	/* This node was not a member, and knows it from others; it may lack that generation's commits */
+	bool is_outside;
 	const struct incarnation
 	    *active; /* those that are or may be active in it; of one node there may be several */
 	size_t n;
@@ -58,8 +58,8 @@ struct record_header {
 };
 #define RECORD_HEADER_SIZE 24
 
-/* The record of a persistent or replicated database's sequence number, the key with its NUL; the two
- * reserved words of its header hold the generation of the last commit and the tag (core_content) */
+/* The key, with its NUL, of a persistent or replicated database's sequence number. The two reserved words of that
+ * record's header hold the generation of the last commit and the tag (struct core_content). */
 #define SEQUENCE_KEY	  "__db_sequence_number__"
 #define GENERATION_OFFSET 12
 #define TAG_OFFSET	  20
@@ -69,12 +69,12 @@ struct record_header {
 #define DB_READONLY   2U
 #define DB_STICKY     4U
 #define DB_REPLICATED 8U
-/* Every node has all of such a database; the others are volatile */
+/* Whether every node has the whole database; the others are volatile */
 static inline bool db_flags_replicated(uint32_t db_flags)
 {
 	return (db_flags & (DB_PERSISTENT | DB_REPLICATED)) != 0;
 }
-/* What a volatile database may become when it is attached already, and then is for good */
+/* The flags that an attached volatile database can gain, and then never loses */
 #define DB_PROPERTIES (DB_READONLY | DB_STICKY)
 
 /* What is known about a peer from its STATE: where to connect and how it proves itself */
@@ -95,11 +95,11 @@ enum core_log {
 	CORE_LOG_DEBUG
 };
 
-/* What a file of a persistent or replicated database holds: the generation of its last commit, a
+/* The version of a persistent or replicated database's file: the generation of its last commit, a
  * tag of that generation's members (there may be two with one number, in parts of a cluster that
  * never met), and CTDB's sequence number. All 0: nothing was ever stored in it. Generation
- * 0 and a tag: cotdb has not committed to it, and the tag is a fingerprint of its records. A
- * damaged one holds nothing that counts. */
+ * 0 and a tag: cotdb has not committed to it, and the tag is a fingerprint of its records. A damaged file holds nothing
+ * that counts. */
 struct core_content {
 	uint32_t generation, tag;
 	uint64_t seq;
@@ -107,26 +107,25 @@ struct core_content {
 	bool has_all; /* every commit of that generation that was reported to a client is in it */
 };
 
-/* Of the keys and values in a replica */
+/* The checksum of the keys and values in a replica */
 struct core_checksum {
 	uint64_t sum; /* 0: not known */
-	bool
-	    is_stored; /* the file has it too, so it is more than the sum of whatever was found there */
+	/* The file stores it too, so it was not just computed from the records found */
+	bool is_stored;
 };
 
 /* What a commit does to a database */
 struct core_change {
-	uint32_t generation, tag; /* of the content that it makes */
-	struct slice records;	  /* a rec_buffer; empty: only the name changes */
-	bool is_whole;		  /* they take the place of all that is there */
+	uint32_t generation, tag; /* of the resulting version */
+	struct slice records;	  /* a rec_buffer; empty: only the version changes */
+	bool is_whole;		  /* the records replace all others */
 	bool deletes;		  /* a record without a body is removed, not stored */
 };
 
-/* What a content has behind it (content.c): of each generation in which the database was committed
- * to, and that it has gone through, the last commit that is in it. Oldest first, without the
- * content's own; the oldest are forgotten. */
+/* The history of a version (content.c): for each earlier generation with commits that it has gone through, the last
+ * commit that it includes. Oldest first, without the version's own generation; the oldest entries are dropped. */
 #define CORE_HISTORY_MAX 64
-#define CORE_EPOCH_ALL	 UINT64_MAX /* as seq: all that were reported to a client */
+#define CORE_EPOCH_ALL	 UINT64_MAX /* as seq: all acknowledged commits */
 struct core_epoch {
 	uint32_t generation, tag;
 	uint64_t seq;
@@ -135,16 +134,16 @@ struct core_history {
 	struct core_epoch epoch[CORE_HISTORY_MAX];
 	size_t n;
 };
-/* False: it is all 0 */
+/* Whether any part of the version is not 0 */
 static inline bool content_is_set(const struct core_content *a)
 {
 	return a->generation != 0 || a->tag != 0 || a->seq != 0;
 }
 bool content_is_same(const struct core_content *a, const struct core_content *b);
-/* Is everything in b that was reported to a client as stored also in a, which has that past? */
+/* Whether a, which has that history, includes every acknowledged commit of b */
 bool content_covers(const struct core_content *a, const struct core_history *past,
 		    const struct core_content *b);
-/* Of two of which none covers the other: is a the one that counts, whatever else is known? */
+/* The tie-break between two versions of which neither covers the other: whether a wins */
 bool content_is_higher(const struct core_content *a, const struct core_content *b);
 /* In packets: u32 n, n x (u32 generation, u32 tag, u64 seq). read: 0 or -EBADMSG */
 void history_write(struct writer *w, const struct core_history *past);
@@ -158,19 +157,19 @@ struct core_sweep_entry {
 /* One batch of a traverse, to be read from this node's file: from that hash chain on */
 struct core_traverse_read {
 	uint64_t cookie;
-	uint32_t db_id, chain; /* behind the last one there is nothing */
+	uint32_t db_id, chain; /* a chain past the last one yields nothing */
 	struct pnn dmaster;    /* only records of this owner; CORE_UNKNOWN_PNN: of any */
-	bool with_empty;       /* those without a body, too */
-	bool only_empty;       /* no others */
-	uint32_t chains;       /* so many at most, 0: until there is enough */
+	bool with_empty;       /* include records without data */
+	bool only_empty;       /* only records without data */
+	uint32_t chains;       /* the limit; 0: until the batch is full */
 };
 #define CORE_CHAIN_END UINT32_MAX /* there is no further chain */
 struct core_traverse_entry {
 	struct slice key, value; /* value: header and body, as in the file */
 };
 
-/* Of a node that leaves: all of its records are in the files of others; there is no other node; it is
- * not active, or frozen; not all of them are */
+/* How leaving has ended: all records are in other nodes' files; there is no other node; this node is inactive or
+ * frozen; some records remain */
 enum core_drain_end {
 	CORE_DRAIN_DONE,
 	CORE_DRAIN_NOBODY,

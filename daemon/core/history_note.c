@@ -30,7 +30,7 @@ bool history_advance(struct history_note *note, uint32_t generation, uint32_t ta
 	struct history_of kept = { .generation = generation, .tag = tag };
 
 	if (old != NULL && past_equal(old, &next->past))
-		return false; /* the other one, if any, may stay: names are used once */
+		return false; /* any other entry may stay: versions are never reused */
 	if (now != NULL)
 		kept.past = *now;
 	note->n = 0;

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * history_note.h: what a node notes of a persistent database's past (struct core_history), beside its file. The note
- * has the pasts of two contents, each named by its generation and tag: that of the file, and that which the next
- * transaction makes of it. So it can be on disk before that transaction, and is right whenever the node stops.
+ * history_note.h: the note beside a persistent database's file that holds its history (struct core_history). It has
+ * the histories of two versions, each named by generation and tag: the file's current one, and the one that the next
+ * transaction produces. So it can be written before that transaction, and is correct whenever the node stops.
  */
 #ifndef COTDB_HISTORY_NOTE_H
 #define COTDB_HISTORY_NOTE_H
@@ -18,11 +18,11 @@ struct history_note {
 	size_t n;
 };
 
-/* NULL: nothing was noted of such a content. Lent from note */
+/* The history of that version, lent from the note; NULL: none was noted */
 const struct core_history *history_find(const struct history_note *note, uint32_t generation,
 					uint32_t tag);
-/* The file has a content of that name, and will have next: what else the note has goes. False: it
- * is as it was. */
+/* Leaves two entries in the note: the file's current version (generation, tag), and next. False: the note is
+ * unchanged. */
 bool history_advance(struct history_note *note, uint32_t generation, uint32_t tag,
 		     const struct history_of *next);
 

@@ -5,13 +5,13 @@
 
 #include "core_types.h"
 
-/* What has to reach a peer, and how far it and we have come. A linear buffer: [acked, sent) is
+/* The packets for a peer, and the progress of both sides. A linear buffer: [acked, sent) is
  * kept for a resend, [sent, end) waits for the link. Offsets are into buf. */
 struct session {
 	uint8_t *buf;
 	size_t size, acked, sent, end;
 	uint64_t next_seq;     /* of the next packet */
-	uint64_t acked_seq;    /* the peer has it, and so have we let go of it */
+	uint64_t acked_seq;    /* the last packet that the peer has acknowledged */
 	uint64_t received_seq; /* of the peer's packets, the last one taken */
 	size_t untold_bytes;
 	uint64_t ack_due_ms; /* UINT64_MAX: none is due */
@@ -27,7 +27,7 @@ struct session {
 struct node {
 	struct pnn pnn;
 	uint64_t boot_id;	  /* 0: no STATE seen yet */
-	uint64_t started_boot_id; /* what its supervisor has started last */
+	uint64_t started_boot_id; /* of the last engine that its supervisor started */
 	char name[CORE_NAME_SIZE];
 	char address[CORE_NAME_SIZE];
 	uint16_t port;
@@ -36,16 +36,15 @@ struct node {
 	/* It has left the view, or is in doubt: no packets of this generation go there or are taken from there, even
 	 * if it comes back. Some were dropped meanwhile, and later ones would rely on them (R7). */
 	bool is_shunned;
-	bool is_in_ring;     /* corosync's */
-	bool is_fence_asked; /* with quorum ever since */
-	bool is_draining;    /* as it has reported in this generation (drain.c) */
-	uint32_t
-	    protocol; /* the newest that it knows, as STATE reported when this generation began */
+	bool is_in_ring;      /* corosync's */
+	bool is_fence_asked;  /* with quorum ever since */
+	bool is_draining;     /* as it has reported in this generation (drain.c) */
+	uint32_t protocol;    /* its newest version, from its STATE for this generation */
 	bool is_staying;      /* ... that an admin has it drain */
 	bool is_leaving;      /* ... and that it is about to go: it gets no records any more */
 	enum reason kept_out; /* REASON_NONE unless the last ACTIVATE left it out */
 	uint64_t silent_ms;   /* a member without a link: when to log that (again) */
-	/* link.c: when data last went to it; how much it had acknowledged at the last look; when its link came
+	/* link.c: when data last went to it; how much it had acknowledged at the last check; when its link came
 	 * up; since when it reports that we do not answer, 0: it does not */
 	uint64_t moved_ms, looked_seq, up_ms, named_ms;
 	struct session session;

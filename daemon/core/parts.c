@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * parts.c: what each part of the core does when something happens that concerns several (parts.h). In each column
- * the parts are called from the top to the bottom. Where one has to come behind another, a comment
+ * the parts are called from the top to the bottom. Where one has to come after another, a comment
  * gives the reason.
  *
  * A layer does not read the state of a higher one either: it asks here.
@@ -59,7 +59,7 @@ static const struct part parts[] = {
 	  .swept = wipe_swept,
 	  .tick = wipe_tick,
 	  .deadline = wipe_deadline },
-	/* The slots are assigned anew by now */
+	/* The slots have been reassigned by now */
 	{ .activate = doubt_activate,
 	  .db_closed = doubt_count_db_closed,
 	  .tick = doubt_tick,
@@ -95,7 +95,7 @@ static const struct part parts[] = {
 	  .db_closed = replica_closed,
 	  .free = replica_free_all },
 	{ .activate = loss_activate },
-	/* Goes on with the databases that replicas have settled */
+	/* Must follow the replicas, which settle the databases */
 	{ .activate = commit_activate,
 	  .pushed = commit_pushed,
 	  .client_gone = commit_client_gone,

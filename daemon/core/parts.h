@@ -43,7 +43,7 @@ bool parts_data_gate(struct core *c, bool are_others_open); /* the members know 
 /* 0: clients may use it; -EINPROGRESS: its content is being fetched; -EUCLEAN: no member has one */
 int parts_attach_status(const struct db *db);
 
-/* Multicast messages: what reads one behind its type and the name of its view. 0 or -EBADMSG */
+/* A kind of multicast message. read() parses what follows the type and the view's name; 0 or -EBADMSG */
 struct mcast_kind {
 	bool is_of_view; /* names its view, and counts in no other */
 	int (*read)(struct core *c, struct member *from, uint8_t type, struct cursor *s);
@@ -55,7 +55,7 @@ size_t parts_state_size(const struct core *c);
 void parts_state_write(const struct core *c, struct writer *w);
 int parts_state_read(struct member *m, struct cursor *s);
 
-/* Packets: to the function that packet.def names */
+/* Passes a packet to the function that packet.def names */
 void parts_packet(struct core *c, struct pnn from, const struct packet *p);
 bool parts_has_db(const struct core *c, uint32_t db_id);
 bool parts_is_past(const struct core *c,

@@ -50,7 +50,7 @@ static inline bool pnn_is_known(struct pnn pnn)
 {
 	return pnn.v != CORE_UNKNOWN_PNN;
 }
-/* A node can have this number, so it can be an index */
+/* Whether a node can have this number, which is then safe as an index */
 static inline bool pnn_is_valid(struct pnn pnn)
 {
 	return pnn.v < CORE_MAX_NODES;
@@ -93,7 +93,7 @@ static inline void node_set_join(struct node_set *s, const struct node_set *othe
 	}
 }
 
-/* The lowest; PNN_UNKNOWN if the set is empty */
+/* The lowest pnn; PNN_UNKNOWN if the set is empty */
 static inline struct pnn node_set_first(const struct node_set *s)
 {
 	for (uint32_t i = 0; i < CORE_MAX_NODES / 64; i++)

@@ -1,16 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * space.c: the engine watches how much room the daemon's folders have (daemon/common/space.h): each
+ * space.c: the engine watches the free space in the daemon's directories (daemon/common/space.h): each
  * second, and four times as often for the volatile databases, because a tmpfs is filled in no time.
  *
- * Low: the log and `cotdb status` report that. Short: the next record that a client stores may have
- * no room, and then it is lost (core/records/lost.c). So this node leaves as for a clean stop,
- * handing over what it owns, if there is another one that has room (core_can_leave()). Its
- * supervisor starts it again when there is room here.
+ * Low: the log and `cotdb status` report that. Short: the next record that a client stores may not fit, and then it is
+ * lost (core/records/lost.c). So this node leaves as for a clean stop, handing over what it owns, if there is another
+ * node with enough space (core_can_leave()). Its supervisor starts it again when there is space here.
  *
  * A disk that refuses writes counts as short: otherwise this node would decline the commits of all nodes for ever.
  *
- * Some room is reserved in the folder of the volatile databases, by a file without a name, and
+ * Some space is reserved in the directory of the volatile databases, by a file without a name, and
  * given back when the rest is short: so that clients find some until they are gone.
  */
 #include "space.h"
@@ -22,11 +21,12 @@
 #include <unistd.h>
 #include "daemon/common/log.h"
 
-#define CHECK_MS      250U
-#define DISK_TIMES    4U      /* CHECK_MS */
-#define FILES_MS      10000U  /* so often are the databases' sizes looked at */
-#define LOG_AGAIN_MS  600000U /* and so often is it logged again */
-#define ERROR_MS      10000U /* so long a disk's error counts; a declined commit is retried sooner */
+#define CHECK_MS     250U
+#define DISK_TIMES   4U	     /* disks are checked only in every fourth round */
+#define FILES_MS     10000U  /* between two readings of the databases' sizes */
+#define LOG_AGAIN_MS 600000U /* before the same level is logged again */
+/* How long a disk's error counts; a declined commit is retried sooner */
+#define ERROR_MS      10000U
 #define RESERVE_BYTES (16ULL << 20)
 #define RESERVE_SHARE 8U /* of the filesystem at most */
 
@@ -66,7 +66,7 @@ static void reserve_give_back(struct space_watch *w)
 	w->reserve_fd = -1;
 }
 
-/* A worse level at once, the same one now and then */
+/* Logs a worse level at once, and an unchanged one now and then */
 static void directory_log_level(struct space_watch *w, enum space_folder directory,
 				enum space_level before, uint64_t now_ms)
 {
@@ -108,7 +108,7 @@ static bool directory_check(struct engine *e, enum space_folder directory, uint6
 	return w->seen[directory].level != before;
 }
 
-/* Short until there is twice as much as is needed, without what was given back */
+/* A shortage lasts until twice the needed space is free, not counting the released reserve */
 static bool watch_is_short(const struct space_watch *w)
 {
 	for (enum space_folder i = SPACE_VOLATILE; i < SPACE_LOG; i++) {

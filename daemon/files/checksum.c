@@ -59,7 +59,7 @@ static int sum_add_traversed(struct tdb_context *tdb, TDB_DATA key, TDB_DATA val
 	return sum_add(key, value, sum);
 }
 
-/* Under one lock, not one for each record; a transaction holds it already */
+/* Reads under one lock, not one for each record; a transaction holds it already */
 static int checksum_compute(struct tdb_context *tdb, uint64_t *sum)
 {
 	bool locks = !tdb_transaction_active(tdb);

@@ -26,7 +26,7 @@ bool checksum_is_stored(struct tdb_context *tdb, uint64_t *sum);
 int checksum_get(struct tdb_context *tdb, uint64_t *sum);
 /* Reads all records, and sets *sum to their checksum. 0; -EBADMSG: another one is stored; -EIO */
 int checksum_verify(struct tdb_context *tdb, uint64_t *sum);
-/* Stores it for the file's current version, so it comes last in a transaction. 0 or -errno */
+/* Stores the checksum for the file's current version, so it comes last in a transaction. 0 or -errno */
 int checksum_store(struct tdb_context *tdb, uint64_t sum);
 
 #endif

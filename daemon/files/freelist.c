@@ -38,7 +38,7 @@ enum {
 	SLOW_BATCHES = 3,  /* in a row: one in which the file grows is slow, too */
 	FILLER_PARTS = 16, /* of the space that is needed */
 	FILLERS_MAX = 3 * 24,
-	/* For one of 100 KiB or less libtdb would add a hundred times its size to the file */
+	/* For a filler of 100 KiB or less libtdb would add a hundred times its size to the file */
 	FILLER_MIN_BYTES = 128 << 10,
 	FILLER_KEY_SIZE = 48,
 };
@@ -50,7 +50,7 @@ struct freelist {
 	size_t need_bytes; /* of the records that are new or longer */
 	bool *is_longer;   /* which those are, by their number */
 	size_t number;	   /* of the next record */
-	size_t head_bytes; /* how much more of them the space at the head certainly takes */
+	size_t head_bytes; /* how many more of their bytes surely fit the space at the head */
 	size_t fillers;	   /* how many were stored; the middle one of each three is gone again */
 	bool may_fill;	   /* no record has a filler's key, and none has failed */
 	size_t batch;	   /* records since batch_ns */

@@ -5,8 +5,8 @@
 
 #include "records.h"
 
-/* Calls store() for each record of the rec_buffer, in a transaction that has begun. Those that it will make longer may
- * be deleted before. 0, -errno, or store's */
+/* Calls store() for each record of the rec_buffer, in a transaction that has begun. Records that will grow may be
+ * deleted first. 0, -errno, or store()'s error */
 int freelist_store(struct records_edit *edit, struct slice records,
 		   int (*store)(void *edit, const struct ctdb_rec_data *r));
 

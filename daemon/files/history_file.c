@@ -10,8 +10,8 @@
  *   past 17 5d1c6f8e all
  *   sum 5d1c6f8e0a1b2c3d
  *
- * Generation, tag, and the last sequence number. What is not exactly so is damaged. That costs a
- * copy which is kept aside without need, no more.
+ * Generation, tag, and the last sequence number. Any deviation counts as damage, which at worst causes a needless saved
+ * file.
  */
 #include "history_file.h"
 

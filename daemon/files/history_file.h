@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * history_file.h: the file beside a persistent database's (PATH.history) with the note that says
- * what its content has behind it (daemon/core/history_note.h)
+ * history_file.h: PATH.history, the file beside a persistent database that holds the history of its version
+ * (daemon/core/history_note.h)
  */
 #ifndef COTDB_HISTORY_FILE_H
 #define COTDB_HISTORY_FILE_H
@@ -13,12 +13,12 @@
 #define HISTORY_SUFFIX	 ".history"
 #define HISTORY_MAX_SIZE 16384
 
-/* The note of the database in that file; none: n is 0. 0; -EBADMSG: it is damaged; -errno */
+/* Reads the note of the database at db_path; n is 0 if there is none. 0; -EBADMSG: it is damaged; -errno */
 int history_file_read(const char *db_path, struct history_note *note);
-/* 0 or -errno; then it is on disk */
+/* Writes the note durably. 0 or -errno */
 int history_file_write(const char *db_path, const struct history_note *note);
 
-/* For a packet between engine and worker: u32 generation, u32 tag, the past (core_types.h) */
+/* For a packet between engine and worker: u32 generation, u32 tag, the history (core_types.h) */
 void history_of_write(struct writer *w, const struct history_of *of);
 int history_of_read(struct cursor *c, struct history_of *of);
 

@@ -2,8 +2,8 @@
 /*
  * records.h: what a commit does to the records of a TDB file.
  *
- * The generation of a commit and its tag lie in the two reserved words of the header of the record of the sequence
- * number, where they change with the records and no client looks.
+ * The generation of a commit and its tag lie in the two reserved words of the sequence number record's header, where
+ * they change with the records and no client looks.
  */
 #ifndef COTDB_RECORDS_H
 #define COTDB_RECORDS_H
@@ -25,13 +25,14 @@ static inline struct slice records_sequence_key(void)
 	return slice_of(SEQUENCE_KEY, sizeof(SEQUENCE_KEY));
 }
 
-/* The name in a value of the sequence number's record, or in the file's, whoever has written it; all 0: there is none */
+/* The version in a value of the sequence number's record, or in the file, whoever has written it; all 0: there is
+ * none */
 struct core_content records_name_of(struct slice value);
 struct core_content records_name(struct tdb_context *tdb);
-/* The same outside a transaction, where that would take a lock that fails for a missing record. 0 or -EIO */
+/* The same outside a transaction, where a failed lock would otherwise look like a missing record. 0 or -EIO */
 int records_name_read(struct tdb_context *tdb, struct core_content *name);
 
-/* Calls f for each record of a rec_buffer, until that is not 0. 0, -EBADMSG, or f's */
+/* Calls f for each record of a rec_buffer, until it fails. 0, -EBADMSG, or f's result */
 int records_each(struct slice records, int (*f)(void *arg, const struct ctdb_rec_data *r),
 		 void *arg);
 
@@ -49,7 +50,7 @@ int records_change(struct tdb_context *tdb, const struct core_change *change);
 /* Commits the transaction, or cancels it if rc is not 0. 0, rc, or another -errno */
 int records_end(struct tdb_context *tdb, int rc);
 
-/* A transaction of that one change */
+/* Makes that one change in a transaction of its own */
 int records_commit(struct tdb_context *tdb, const struct core_change *change);
 
 #endif

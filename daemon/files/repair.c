@@ -58,7 +58,7 @@ void repair_length(const char *path, size_t from)
 
 /* ---- the recovery area ---- */
 
-/* Its entries are (u32 offset, u32 length, bytes) */
+/* The recovery area's entries are (u32 offset, u32 length, bytes) */
 static bool has_overlong_entry(const uint8_t *file, size_t size)
 {
 	enum { ENTRY_HEAD = 8, ENTRY_LEN = 4 };
@@ -170,7 +170,7 @@ int mend_file(struct tdb_context *tdb, size_t from)
 	struct store_verdict v;
 	int rc;
 
-	if (tdb_lockall(tdb) != 0) /* rolls back what has to be */
+	if (tdb_lockall(tdb) != 0) /* rolls back an unfinished transaction */
 		return tdb_rc(tdb);
 	rc = store_judge_file(tdb_fd(tdb), &v, &lost);
 	if (rc == 0 && store_is_mendable(&v))

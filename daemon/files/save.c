@@ -29,13 +29,13 @@ static int rename_to_new(const char *from, const char *to)
 		return 0;
 	if (errno != EINVAL)
 		return -errno;
-	/* Not every filesystem can do that */
+	/* Not every filesystem has RENAME_NOREPLACE */
 	if (access(to, F_OK) == 0)
 		return -EEXIST;
 	return errno != ENOENT || rename(from, to) != 0 ? -errno : 0;
 }
 
-/* Where a filesystem has no hard links (EPERM; link(2)) the old name is gone from now on */
+/* Without hard links (EPERM; link(2)) the file is renamed, and so loses its old name */
 static int link_to_new(const char *from, const char *to)
 {
 	if (link(from, to) == 0)
@@ -43,7 +43,7 @@ static int link_to_new(const char *from, const char *to)
 	return errno == EPERM ? rename_to_new(from, to) : -errno;
 }
 
-/* give: names a file, and replaces none */
+/* give: links or renames a file, without replacing another */
 static int save_under_new_name(const char *from, const char *path, const char *why,
 			       char saved_path[SAVE_PATH_SIZE],
 			       int (*give)(const char *from, const char *to))
@@ -114,7 +114,7 @@ static int copy_bytes(int from, int to)
 	return rc == 0 && fsync(to) != 0 ? -errno : rc;
 }
 
-/* To PATH.tmp */
+/* Copies the file to PATH.tmp */
 static int copy_make(int fd, const char *path, char tmp[SAVE_PATH_SIZE])
 {
 	int out, rc;

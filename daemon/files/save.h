@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * save.h: files of databases that were damaged or replaced stay beside their successors, as
- * PATH.damaged-TIME and PATH.replaced-TIME, for the admin.
+ * save.h: saves the files of damaged or replaced databases for the admin, beside their successors, as
+ * PATH.damaged-TIME and PATH.replaced-TIME.
  */
 #ifndef COTDB_SAVE_H
 #define COTDB_SAVE_H
@@ -9,32 +9,31 @@
 #define SAVE_DAMAGED   "damaged"
 #define SAVE_REPLACED  "replaced"
 #define SAVE_PATH_SIZE 4200
-/* Behind PATH: a successor that is not whole yet, and of no use when nobody works on it */
+/* Suffixes of PATH. The first is an unfinished successor, which is useless once its writer is gone. */
 #define ASIDE_UNFINISHED ".tmp"
-#define INCOMING_SUFFIX                                                                            \
-	".incoming.tmp"		  /* ... the records for one, as they come from another node */
-#define BUILT_SUFFIX ".built.tmp" /* ... and the file that is made of them */
+#define INCOMING_SUFFIX	 ".incoming.tmp" /* records that arrive from another node */
+#define BUILT_SUFFIX	 ".built.tmp"	 /* the file that is built from them */
 
-/* The name with that ending beside PATH, or beside its target if PATH is a link */
+/* Appends the suffix to PATH, or to its target if PATH is a link */
 void path_with_suffix(const char *path, const char *ending, char beside[SAVE_PATH_SIZE]);
 
-/* Gives a file the name of one that is kept of PATH for that reason, for good, and replaces none
- * that has been kept before. from: PATH, or a copy in the same folder that is on disk. 0 or -errno
- */
+/* Durably renames `from` to a saved file of PATH, for the reason `why`. It never replaces an earlier saved file.
+ * from: PATH, or a synced copy in the same directory. 0 or -errno */
 int save_by_rename(const char *from, const char *path, const char *why,
 		   char saved_path[SAVE_PATH_SIZE]);
-/* A file in the same folder, whole and on disk, takes the place of PATH, which is kept for that
- * reason. Whenever the node stops, PATH is one of the two. 0 or -errno */
+/* Saves PATH for that reason, and replaces it by `from`, a complete and synced file in the same directory. Whenever
+ * the node stops, PATH is one of the two. 0 or -errno */
 int save_and_replace(const char *from, const char *path, const char *why,
 		     char saved_path[SAVE_PATH_SIZE]);
-/* The same with the owner and mode of PATH. why: NULL if PATH need not be kept. If PATH is a link, it is replaced
+/* The same with the owner and mode of PATH. why: NULL if PATH need not be saved. If PATH is a link, it is replaced
  * itself. */
 int file_take_place(const char *from, const char *path, const char *why,
 		    char saved_path[SAVE_PATH_SIZE]);
-/* Copies what is open as fd, in which nobody writes meanwhile, and keeps that. 0: it is on disk,
- * whole; -errno: there is none */
+/* Saves a copy of the open file, which nobody may write meanwhile. 0: the copy is complete and on disk; -errno:
+ * there is none */
 int save_copy(int fd, const char *path, const char *why, char saved_path[SAVE_PATH_SIZE]);
-/* The same, to a file of that name. aside: NULL, or there is one, which is kept as replaced */
+/* The same, but the copy is named `path`. saved_path: NULL if there is no such file; otherwise that file is saved as
+ * replaced. */
 int file_copy_to(int fd, const char *path, char *saved_path);
 
 #endif

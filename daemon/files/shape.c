@@ -17,7 +17,7 @@
 
 #define WALKED "group_mapping.tdb."
 
-/* Prime, for persistent databases have libtdb's old hash. Each transaction copies the heads of all chains. */
+/* Primes, because persistent databases have libtdb's old hash. Each transaction copies the heads of all chains. */
 static const uint32_t sizes[] = { 1009, 10007, 100003, 1000003 };
 enum { SIZES = sizeof(sizes) / sizeof(sizes[0]), USUAL = 2, RECORDS_PER_CHAIN = 8 };
 

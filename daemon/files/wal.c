@@ -10,8 +10,8 @@
  * is what a finished recovery has left, and a checkpoint without a log is of no use. Either way PATH is whole, unless
  * somebody has removed one of the two. So each commit looks for both, and goes without the log if one is missing.
  *
- * Somebody who knows nothing of the log may have been at PATH before the recovery: an older release, or an admin with
- * a backup. Whatever is replaced or passed over is therefore kept aside, unless the other side has all of it.
+ * Somebody who knows nothing of the log may have changed PATH before the recovery: an older release, or an admin with
+ * a backup. Whatever is replaced or passed over is therefore saved, unless the other side has all of it.
  */
 #include "wal.h"
 
@@ -30,7 +30,7 @@
 #include "sync.h"
 #include "wal_file.h"
 
-/* Where the database's name is a link, all three lie beside its target */
+/* Where the database's name is a link, all three files lie beside its target */
 struct wal_paths {
 	char file[SAVE_PATH_SIZE], log[SAVE_PATH_SIZE], checkpoint[SAVE_PATH_SIZE];
 };
@@ -58,8 +58,8 @@ static int files_remove(const struct wal_paths *p)
 	return state_folder_sync(p->log);
 }
 
-/* The TDB of that name gets the log's commits, and is *last then. may_be_torn: its last transaction may have been cut
- * short */
+/* Replays the log into the TDB at path, and sets *last to its version. may_be_torn: its last transaction may have
+ * been cut short */
 static int checkpoint_advance(const struct wal_file *f, const char *path, bool may_be_torn,
 			      struct core_content *last)
 {
@@ -71,7 +71,7 @@ static int checkpoint_advance(const struct wal_file *f, const char *path, bool m
 	if (may_be_torn)
 		repair_length(path, from);
 	tdb = repair_open(path);
-	if (tdb == NULL) /* libtdb says EIO of a file that is no TDB */
+	if (tdb == NULL) /* libtdb's EIO means "not a TDB" */
 		return errno == 0 || errno == EIO || errno == EINVAL ? -EBADMSG : -errno;
 	rc = may_be_torn ? mend_file(tdb, from) : 0;
 	/* libtdb knows more than store_judge.c: a file that has grown to its very end is not aligned */
@@ -170,12 +170,12 @@ enum { SECTOR = 512 };
 
 enum file_is {
 	FILE_TORN,    /* what the log's commits have left, whole or not; or no TDB at all */
-	FILE_OTHER,   /* it does not come from them */
+	FILE_OTHER,   /* not a result of the log's commits */
 	FILE_LATER,   /* it is good, and was committed to after the last of them */
-	FILE_REMOVED, /* somebody has done away with the database */
+	FILE_REMOVED, /* somebody has removed the database */
 };
 
-/* The generation of the first content may be anything, if cotdb had not committed to it */
+/* The generation of the first version may be anything, if cotdb had not committed to it */
 static bool name_is_later(const struct core_content *name, const struct core_content *first,
 			  const struct core_content *last)
 {
@@ -194,7 +194,7 @@ static bool name_is_between(const struct core_content *name, const struct core_c
 	return name->generation >= first->generation || first->generation > last->generation;
 }
 
-/* Of the database at path; NULL: no daemon has noted a content of that name */
+/* The history of that version of the database at path; NULL: no daemon has noted it */
 static const struct core_history *name_past(const char *path, const struct core_content *name)
 {
 	static struct history_note note;
@@ -203,7 +203,7 @@ static const struct core_history *name_past(const char *path, const struct core_
 	return history_find(&note, name->generation, name->tag);
 }
 
-/* One that lies in two sectors may have bytes of two names, and be higher than both */
+/* A version that spans two sectors may mix the bytes of two versions, and be higher than both */
 static bool name_may_be_torn(const char *path, size_t at, const struct core_content *name,
 			     const struct core_content *last)
 {
@@ -287,7 +287,7 @@ static int log_compare(const struct wal_paths *p, const struct core_content *ver
 	return rc;
 }
 
-/* Of a log and its checkpoint only one is there */
+/* Keeps the database file, when only one of the log and its checkpoint exists */
 static int file_keep(const struct wal_paths *p)
 {
 	uint8_t value[SEQUENCE_BYTES] = { 0 };
@@ -378,7 +378,8 @@ int wal_recover(const char *path)
 	return rc == -EBADMSG && is_missing(path) ? wal_discard(path) : rc;
 }
 
-/* Its node may be running, where all have one folder. If libtdb cannot open it, the copy may still be mended. */
+/* The file's node may be running, if all nodes share one directory. If libtdb cannot open the checkpoint, its copy
+ * may still be repaired. */
 static int checkpoint_copy(const struct wal_paths *p, const char *to)
 {
 	struct tdb_context *tdb = repair_open(p->checkpoint);

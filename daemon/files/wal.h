@@ -26,22 +26,22 @@
  * view waits for such a commit, and has the node fenced after state_timeout. */
 #define WAL_SLOW_COPY_BYTES (16U << 20)
 
-/* Makes a log; -EEXIST if there is one. The file must be on disk, and have a sequence number. *at is where the next
- * entry goes, for these two; after an error it is 0, and the log is to be closed. */
+/* Creates a log; -EEXIST if there is one. The file must be on disk, and have a sequence number. *at is where the next
+ * entry goes, here and in wal_append(); after an error it is 0, and the log is to be closed. */
 int wal_begin(struct tdb_context *tdb, uint64_t *at);
-/* Brings a change to disk that goes into tdb next. It must not be of the whole content. */
+/* Logs a change durably, before it goes into tdb. It must not replace all records. */
 int wal_append(struct tdb_context *tdb, const struct core_change *change, uint64_t *at);
-/* Brings the file of tdb to disk, and removes its log, if it has one. Nobody may write to the file meanwhile.
+/* Syncs the file of tdb, and removes its log, if it has one. Nobody may write to the file meanwhile.
  * After an error the log has to be recovered. */
 int wal_close(struct tdb_context *tdb);
 
-/* Before a file is opened that this process has not written: if it has a log, the database is made anew from that.
+/* Rebuilds the database from its log, if it has one. Call it before opening a file that this process has not written.
  * -EBADMSG: log or checkpoint is damaged, so the file cannot be trusted either. */
 int wal_recover(const char *path);
 /* The same for the file of another node, which stays as it is: the database goes to a new file, `to`. -ENOENT: there
  * is no need */
 int wal_export(const char *path, const char *to);
-/* Keeps a log that is damaged aside, with its checkpoint */
+/* Saves a damaged log and its checkpoint under other names */
 int wal_discard(const char *path);
 
 #endif

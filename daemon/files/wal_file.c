@@ -3,10 +3,10 @@
  * wal_file.c: see wal_file.h, and doc/design/file-formats.md for the bytes.
  *
  * The header is never written again. After a checkpoint the entries begin at the front once more, and overwrite the
- * old ones: the file need not grow then, and the filesystem has no journal to write. Each entry names the content
- * that it changes, and names do not come back, so an old entry does not follow a newer one, nor the checkpoint that
- * has it already. No two entries share a block, so a torn write harms only its own, whose checksum is wrong then.
- * The checksum has a random key, because what is left of an old entry may hold any bytes that a user has stored.
+ * old ones: the file need not grow then, and the filesystem has no journal to write. Each entry names the version that
+ * it changes, and versions never repeat, so an old entry does not follow a newer one, nor the checkpoint that has it
+ * already. No two entries share a block, so a torn write harms only its own, whose checksum is wrong then. The checksum
+ * has a random key, because what is left of an old entry may hold any bytes that a user has stored.
  */
 #include "wal_file.h"
 
@@ -24,7 +24,7 @@
 
 #define WAL_HEAD "cotdb-wal 1\n"
 
-/* libtdb saves three pages for each record that a transaction changes, and a large file has little room for them */
+/* libtdb saves three pages for each record that a transaction changes, and a large file has little space for them */
 #define TRANSACTION_BYTES (WAL_BYTES / 4)
 
 enum { HEADER_MAX = 256, ENTRY_HEAD = 52, ENTRY_DELETES = 1 };
@@ -132,7 +132,7 @@ int wal_file_write(const struct wal_file *f, uint64_t *at, const struct core_con
 	return rc;
 }
 
-/* -ENODATA: the file ends before */
+/* -ENODATA: the file is too short */
 static int bytes_read(int fd, uint64_t at, void *to, size_t len)
 {
 	ssize_t n = lseek(fd, (off_t)at, SEEK_SET) < 0 ? -errno : fd_read(fd, to, len);
@@ -147,7 +147,7 @@ struct entry {
 	uint64_t records_sum;
 };
 
-/* -ENODATA: there is none */
+/* -ENODATA: there is no valid entry */
 static int entry_read(const struct wal_file *f, uint64_t at, struct entry *e)
 {
 	uint8_t head[ENTRY_HEAD] = { 0 };
@@ -177,7 +177,7 @@ uint32_t wal_file_checkpoint_bytes(const struct wal_file *f)
 	return entry_read(f, WAL_BLOCK, &e) == 0 ? e.checkpoint_bytes : 0;
 }
 
-/* It also looks behind a damaged block. The entries of earlier laps have lower sequence numbers. */
+/* This also reads past a damaged block. The entries of earlier laps have lower sequence numbers. */
 int wal_file_stored(const struct wal_file *f, struct core_content *stored)
 {
 	const off_t end = lseek(f->fd, 0, SEEK_END);
@@ -198,8 +198,8 @@ int wal_file_stored(const struct wal_file *f, struct core_content *stored)
 	return error;
 }
 
-/* Stores the entry at *at if it follows the content of tdb, adds its length to *stored then, and moves on. -ENODATA:
- * there is none that is whole */
+/* Stores the entry at *at if it follows tdb's version, and then adds its length to *stored. Advances *at. -ENODATA:
+ * there is no complete entry */
 static int entry_replay(const struct wal_file *f, uint64_t *at, struct tdb_context *tdb,
 			size_t *stored)
 {

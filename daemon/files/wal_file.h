@@ -6,19 +6,19 @@
 #include <sodium.h>
 #include "records.h"
 
-#define WAL_BLOCK 4096U /* the header has the first one, and each entry begins with one */
+#define WAL_BLOCK 4096U /* the header fills the first; entries are aligned to blocks */
 
 struct wal_file {
 	int fd;
 	uint8_t key[crypto_shorthash_KEYBYTES];
-	struct core_content first; /* what the database was when the log began */
+	struct core_content first; /* the database's version when the log began */
 };
 
-/* A log without entries, which is on disk then */
+/* Creates an empty log, and syncs it */
 int wal_file_create(const char *path, const struct core_content *first);
 /* -EBADMSG: its header is damaged, or of another version. The caller closes f->fd after a success. */
 int wal_file_open(struct wal_file *f, const char *path, int open_flags);
-/* Writes an entry at *at, which is behind it then, and waits for the disk. before: the content that it changes */
+/* Writes an entry at *at, syncs it, and advances *at. before: the version that it changes */
 int wal_file_write(const struct wal_file *f, uint64_t *at, const struct core_content *before,
 		   const struct core_change *change, uint32_t checkpoint_bytes);
 /* checkpoint_bytes of the first entry: the checkpoint's length before any of these entries went into it; or 0 */
@@ -26,7 +26,7 @@ uint32_t wal_file_checkpoint_bytes(const struct wal_file *f);
 /* The highest version that an entry changes, or f->first. It was stored, even if that entry is torn. After an error
  * it is that of the entries that could be read. */
 int wal_file_stored(const struct wal_file *f, struct core_content *stored);
-/* Stores all entries that carry the content of tdb on, in transactions of whole entries */
+/* Stores all entries that follow on from tdb's version, in transactions of whole entries */
 int wal_file_replay(const struct wal_file *f, struct tdb_context *tdb);
 
 #endif

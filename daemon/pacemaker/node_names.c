@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * node_names.c: see node_names.h. The file is beside the one of the last generation (persist.c),
- * which older daemons read and which therefore has no room for names:
+ * which older daemons read and which therefore cannot take the names:
  *
  *   cotdb-names 1
  *   3 fs7
@@ -66,8 +66,7 @@ const char *node_names_in_cib(const struct cib *cib, uint32_t nodeid)
 	return NULL;
 }
 
-/* Whether a node that is not the one of this id has the name; the CIB is known to have no such id
- */
+/* Whether another node has the name. The caller knows that the CIB lacks this nodeid. */
 static bool name_is_taken(const char *name, uint32_t nodeid, const struct cib *cib,
 			  const struct cib_corosync *corosync)
 {

@@ -1,10 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * pacemaker_addresses.c: the addresses that move between the nodes with smbd, for an engine that wants
- * them: all of them, whenever the list is another one than before.
+ * pacemaker_addresses.c: sends the full list of service addresses whenever it changes, if the engine wants it.
  *
- * What the CIB has for an address is an admin's text. One that is none is left out, and named in the
- * log once, until others are wrong.
+ * An address in the CIB is text that an admin has typed. Invalid ones are left out, and logged once for each change of
+ * their set.
  */
 #include "config.h"
 #include "pacemaker.h"
@@ -18,7 +17,7 @@
 #define RESOURCE_SIZE	 64   /* what the engine keeps of a resource's id, with NUL */
 #define COMPLAINT_LENGTH 300U
 
-/* The id, cut between characters */
+/* Writes the id, cut at a character boundary */
 static void write_resource(struct writer *w, const char *id)
 {
 	char text[RESOURCE_SIZE];
@@ -43,7 +42,7 @@ static void complain(GString *wrong, const char *id, const char *ip)
 	g_free(shown_ip);
 }
 
-/* Writes the addresses behind their number. What cannot be read goes into wrong, and is_service[] is cleared for it. */
+/* Writes the addresses, and returns their number. An invalid one is added to `wrong`, and cleared in is_service[]. */
 static uint32_t write_addresses(struct writer *w, const struct cib *cib, bool *is_service,
 				GString *wrong)
 {

@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * pacemaker_links.c: this node has the attribute of link_attribute.h for each resource whose address the engine has
- * barred, and for no other.
+ * excluded, and for no other.
  *
  * What the node has is read from the CIB, not remembered. So it does not matter what an earlier engine or helper has
- * left, whether a resource has been deleted, or whether Pacemaker has been restarted and has forgotten everything. Only
- * while a change is on its way into the CIB does what was handed over count instead. A failure is thus found, and tried
- * again, when that time is over.
+ * left, whether a resource has been deleted, or whether Pacemaker has been restarted and has forgotten everything. A
+ * submitted value overrides the CIB only for ON_WAY_MS. So a failed update is noticed and repeated after that time.
  */
 #include "config.h"
 #include "pacemaker.h"
@@ -42,7 +41,7 @@ static GPtrArray *names_wanted(const struct cib *cib, const GArray *down)
 	return names;
 }
 
-/* "": it has none */
+/* The attribute's value; "": it is not set */
 static const char *value_of(const struct links *l, const struct cib_node *own, const char *name)
 {
 	const char *value = g_hash_table_lookup(l->handed, name);
@@ -88,7 +87,7 @@ static void hand_over(struct pacemaker *p, const char *name, bool is_down)
 	g_free(named);
 }
 
-/* One that the node lacks; NULL: none */
+/* A wanted attribute that the node lacks, or NULL */
 static const char *name_missing(const struct links *l, const struct cib_node *own,
 				const GPtrArray *wanted)
 {
@@ -98,7 +97,7 @@ static const char *name_missing(const struct links *l, const struct cib_node *ow
 	return NULL;
 }
 
-/* One that it has, and should not. What is still on its way is found when it is in the CIB. */
+/* An attribute that the node has but should not. One that is still being set is found once it is in the CIB. */
 static const char *name_stale(const struct links *l, const struct cib_node *own, GPtrArray *wanted)
 {
 	for (size_t i = 0; i < own->n_transient; i++) {

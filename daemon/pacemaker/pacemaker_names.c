@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * pacemaker_names.c: the names of nodes (node_names.h), from the CIB, corosync's nodelist and what
- * other daemons have said of themselves; the engine is told of each one, and on which cotdb never runs.
+ * other daemons have said of themselves; the engine is sent each name, and the nodes on which cotdb never runs.
  */
 #include "config.h"
 #include "pacemaker.h"
@@ -54,7 +54,7 @@ static bool learn(struct pacemaker *p, uint32_t nodeid, const char *name)
 
 void names_learn(struct pacemaker *p, uint32_t nodeid, const char *name)
 {
-	/* Pacemaker's own word counts */
+	/* Pacemaker's name takes precedence */
 	if (node_names_in_cib(p->topology.cib, nodeid) == NULL && learn(p, nodeid, name))
 		names_save(p);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * pacemaker_program.c: runs one of Pacemaker's own programs, which are its public interface for what
- * its libraries have none for. It ends with this process, and is killed when it takes too long.
+ * pacemaker_program.c: runs one of Pacemaker's own programs, which are its public interface where its libraries have
+ * none. The program ends with this process, and is killed when it takes too long.
  */
 #include "config.h"
 #include "pacemaker.h"

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* pacemaker_smbd.c: tells the engine, for cotdb-watch, that the CIB has changed, and what it says of this node's smbd */
+/* pacemaker_smbd.c: reports to the engine, for cotdb-watch, that the CIB has changed, and what it says of this node's
+ * smbd */
 #include "config.h"
 #include "pacemaker.h"
 
@@ -20,7 +21,7 @@ void smbd_tell(struct pacemaker *p)
 
 	if (!p->wants_smbd || own == NULL || own->name == NULL)
 		return;
-	/* Of several resources the first one that runs here, or else the first one that may */
+	/* Of several smbd resources, use the first that runs here, or else the first that may */
 	for (size_t i = 0; i < cib->n_primitives && state != SMBD_STARTED; i++) {
 		const struct cib_primitive *smbd = &cib->primitives[i];
 		bool is_started = cib_is_smbd(smbd) && cib_history(own, smbd).is_started;

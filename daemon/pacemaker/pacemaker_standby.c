@@ -3,10 +3,10 @@
  * pacemaker_standby.c: which nodes are on standby or banned, for the engine; and puts them there, or
  * takes them back, when the ctdb command has asked for it.
  *
- * What is in the CIB, and where, is cib_standby.c's. Pacemaker's own programs write it, one after the
- * other. Whatever comes between them, or ends this process there, leaves a word too many at most.
+ * cib_standby.c describes the entries in the CIB. Pacemaker's own programs write them, one after the
+ * other. An interruption between them leaves at most a stray attribute cotdb-standby.
  *
- * A transient attribute standby would count before ours, so it is deleted. Where Pacemaker does not manage cotdb no
+ * A transient attribute standby would override ours, so it is deleted. Where Pacemaker does not manage cotdb no
  * node is taken out of service: nothing would stop.
  *
  * The last active node has to stay, also when commands run on several nodes at once. So a node is first
@@ -26,13 +26,13 @@
 #define REQUEST_LIMIT_MS 8000 /* the ctdb command waits for 10 s */
 #define REQUESTS_MAX	 64U
 #define LEAVING_S	 20 /* longer than a request, also by another node's clock */
-#define RECHECK_S	 60 /* at the latest, for a clock may be set */
+#define RECHECK_S	 60 /* at most, because the clock may be set */
 
 struct standby_request {
 	uint64_t ticket; /* 0: nobody waits */
 	uint32_t nodeid, seconds;
 	enum standby wanted;
-	bool is_ban_only; /* a ban that is over is taken out of the CIB, and nothing else */
+	bool is_ban_only; /* only remove an expired ban from the CIB */
 	char name[CIB_NAME_SIZE];
 	GArray *others; /* nodeids, of which one has to stay in service; NULL: none has to */
 	bool is_undecided, is_last;
@@ -55,7 +55,7 @@ static gboolean standby_recheck(gpointer arg)
 	return G_SOURCE_REMOVE;
 }
 
-/* The node has come back from a ban: its constraint does nothing any more */
+/* Removes the constraint of an expired ban */
 static void clean_ban(struct pacemaker *p, uint32_t nodeid)
 {
 	struct standby_request *r;
@@ -143,7 +143,8 @@ static void attribute_delete(struct standby_request *r, const char *name)
 		 "--delete", NULL);
 }
 
-/* From the attribute manager, which would write it again; and from the CIB, where crmsh writes it directly */
+/* Deletes the attribute from the attribute manager, which would otherwise write it again, and from the CIB, where
+ * crmsh writes it directly */
 static void transient_delete(struct standby_request *r)
 {
 	char *path = g_strdup_printf("/cib/status/node_state[@id='%u']/transient_attributes"
@@ -175,7 +176,7 @@ static void ban_set(const struct pacemaker *p, struct standby_request *r)
 	free(xml);
 }
 
-/* The word comes before the standby that it is about, and goes after it */
+/* cotdb-standby is set before standby, and deleted after it */
 static void steps_change(const struct pacemaker *p, struct standby_request *r)
 {
 	struct cib_standby s;
@@ -231,7 +232,7 @@ static bool does_other_stay(const struct pacemaker *p, const struct standby_requ
 	return false;
 }
 
-/* The node is marked: the other steps. False: the CIB cannot be read. */
+/* Adds the remaining steps, once the node is marked as leaving. False: the CIB cannot be read. */
 static bool steps_decide(struct pacemaker *p, struct standby_request *r)
 {
 	topology_read(p);
@@ -268,7 +269,7 @@ static void request_end(struct pacemaker *p, int error, const char *text)
 	g_free(r);
 }
 
-/* The next program of the first request, or its end */
+/* Runs the next program of the first request, or ends the request */
 static void request_go_on(struct pacemaker *p)
 {
 	struct standby_request *r = g_queue_peek_head(p->standby.requests);
@@ -280,7 +281,7 @@ static void request_go_on(struct pacemaker *p)
 		return;
 	}
 	if (r->step == r->steps->len) {
-		/* The engine is to know what is so before it hears that it is done */
+		/* The engine must learn the new state before it gets the result */
 		topology_read(p);
 		if (r->is_last)
 			request_end(p, EBUSY,
@@ -324,7 +325,7 @@ static bool request_is_futile(const struct pacemaker *p, const struct standby_re
 	return r->wanted != STANDBY_OFF && s.hands_off != CIB_MANAGED;
 }
 
-/* The first one that waits, if none is under way */
+/* Starts the first queued request, unless one is running */
 static void request_begin(struct pacemaker *p)
 {
 	struct standby_request *r;
@@ -334,7 +335,7 @@ static void request_begin(struct pacemaker *p)
 		const char *known;
 		char why[PACEMAKER_TEXT_SIZE];
 
-		if (!r->is_ban_only) /* a change of a moment ago counts */
+		if (!r->is_ban_only) /* to see the latest changes */
 			topology_read(p);
 		known = names_find(p, r->nodeid);
 		if (known[0] != '\0')

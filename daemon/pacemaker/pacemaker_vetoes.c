@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* pacemaker_vetoes.c: tells the engine what in the CIB forbids the fencing of each node (lib/veto.def) */
+/* pacemaker_vetoes.c: reports to the engine what in the CIB forbids the fencing of each node (lib/veto.def) */
 #include "config.h"
 #include "pacemaker.h"
 

@@ -22,9 +22,9 @@ struct reclock {
 };
 
 struct backend {
-	/* is_probe: it is let go at once, and is a shared lock where there are such */
+	/* is_probe: the lock will be released at once, and is a shared one if the backend has those */
 	enum core_reclock_result (*take)(struct reclock *r, bool is_probe);
-	/* Of a lock that was taken: HELD, or why it is not any more */
+	/* Checks a lock that was taken: HELD, or why it is lost */
 	enum core_reclock_result (*check)(struct reclock *r);
 	/* Follows every take(), whatever its result */
 	void (*release)(struct reclock *r);
@@ -34,16 +34,16 @@ struct backend {
 
 extern const struct backend backend_fcntl, backend_flock, backend_dlm, backend_dlmfs, backend_mutex;
 
-/* Sets the text, with that of error unless it is 0; returns CORE_RECLOCK_ERROR */
+/* Sets r->text, adding the text of `error` unless that is 0; returns CORE_RECLOCK_ERROR */
 enum core_reclock_result backend_fail(struct reclock *r, int error, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* The same for a fault that may pass by itself, so that the node is not given up; returns CORE_RECLOCK_DOWN */
 enum core_reclock_result backend_down(struct reclock *r, int error, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* A line for the process that follows this one, kept in run_dir; "" removes it. 0 or -errno */
+/* Stores a line in run_dir for this process's successor; "" removes it. 0 or -errno */
 int backend_note_write(const struct reclock *r, const char *text);
-/* "" if there is none */
+/* Reads that line; "" if there is none */
 void backend_note_read(const struct reclock *r, char *text, size_t size);
 
 #endif

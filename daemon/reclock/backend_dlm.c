@@ -27,7 +27,7 @@ static void lockspace_name(const struct reclock *r, char name[RECLOCK_NAME_MAX +
 		 r->spec.target);
 }
 
-/* HELD: it is open */
+/* HELD: the lockspace is open */
 static enum core_reclock_result lockspace_open(struct reclock *r)
 {
 	char name[RECLOCK_NAME_MAX + 1], noted[RECLOCK_NAME_MAX + 1];
@@ -82,7 +82,7 @@ static enum core_reclock_result resource_take(struct reclock *r, bool is_probe)
 	return backend_fail(r, errno, "the DLM refused the request");
 }
 
-/* A conversion to the mode that it has: fails if the lockspace is gone, and waits while the DLM recovers */
+/* Converts the lock to its current mode. That fails if the lockspace is gone, and waits while the DLM recovers */
 static enum core_reclock_result resource_check(struct reclock *r)
 {
 	if (resource_lock(r, LKM_EXMODE, LKF_CONVERT) != 0)
@@ -90,7 +90,7 @@ static enum core_reclock_result resource_check(struct reclock *r)
 	return CORE_RECLOCK_HELD;
 }
 
-/* Closing alone lets it go, too, but does not wait until the resource's master knows */
+/* Closing alone releases the lock, too, but does not wait until the resource's master knows */
 static void resource_release(struct reclock *r)
 {
 	(void)r;
@@ -102,8 +102,8 @@ static void resource_release(struct reclock *r)
 	lockspace = NULL;
 }
 
-/* By force: otherwise the kernel refuses while this node is the master of another node's lock (lockspace_busy() in
- * Linux's fs/dlm) */
+/* Leaves by force: otherwise the kernel refuses while this node is the master of another node's lock (lockspace_busy()
+ * in Linux's fs/dlm) */
 static void lockspace_leave(struct reclock *r)
 {
 	char name[RECLOCK_NAME_MAX + 1], joined[RECLOCK_NAME_MAX + 1];

@@ -29,7 +29,7 @@ static const char *lock_name(const struct reclock *r)
 	return strrchr(r->spec.target, '/') + 1;
 }
 
-/* Writes the domain's path. Whether it is in a dlmfs: anywhere else no file is made or removed. */
+/* Writes the domain's path. Returns whether it is in a dlmfs: anywhere else no file is made or removed. */
 static bool domain_find(const struct reclock *r, char path[PATH_MAX])
 {
 	char mount[PATH_MAX];

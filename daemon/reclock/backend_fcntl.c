@@ -21,8 +21,8 @@ static enum core_reclock_result fcntl_take(struct reclock *r, bool is_probe)
 	return lock_file_take(r, is_probe, byte_lock);
 }
 
-/* Locking it again changes nothing for its holder, and takes it back where the filesystem has dropped it. F_GETLK would
- * report the same for a lock that is held here and for one that nobody holds. */
+/* Taking the lock again changes nothing for its holder, and takes it back where the filesystem has dropped it. F_GETLK
+ * would report the same for a lock that is held here and for one that nobody holds. */
 static enum core_reclock_result fcntl_check(struct reclock *r)
 {
 	if (byte_lock(r, false) != 0)

@@ -17,7 +17,7 @@ static enum core_reclock_result flock_take(struct reclock *r, bool is_probe)
 	return lock_file_take(r, is_probe, file_lock);
 }
 
-/* Only the file is checked: such a lock cannot be looked at, and locking again may let it go first (flock(2)) */
+/* Only the file is checked: such a lock cannot be queried, and locking again may release it first (flock(2)) */
 const struct backend backend_flock = {
 	.take = flock_take,
 	.check = lock_file_check,

@@ -67,7 +67,7 @@ static void __attribute__((noreturn)) helper_exec(const struct reclock *r, int o
 	snprintf(line, sizeof(line), "%s", r->spec.target);
 	for (char *at = line; (argv[n] = strtok_r(at, " ", &rest)) != NULL; at = NULL)
 		n++;
-	/* It keeps the reading ends, too: otherwise a write after this process has ended would raise SIGPIPE */
+	/* The helper keeps the reading ends, too: otherwise a write after this process has ended would raise SIGPIPE */
 	(void)fcntl(helper.out, F_SETFD, 0);
 	(void)fcntl(helper.err, F_SETFD, 0);
 	/* ctdb_etcd_lock runs `ctdb pnn` */
@@ -79,7 +79,7 @@ static void __attribute__((noreturn)) helper_exec(const struct reclock *r, int o
 	_exit(EXIT_NOT_FOUND);
 }
 
-/* It has had SIGTERM. Whether it ends in time */
+/* Waits for the helper to exit after SIGTERM; returns whether it did in time */
 static bool helper_ends(const struct reclock *r)
 {
 	(void)kill(-helper.pid, SIGCONT);
@@ -141,7 +141,7 @@ static int helper_start(const struct reclock *r)
 	return helper.pidfd >= 0 ? guard_start(r) : -errno;
 }
 
-/* What a pipe that is ready has, as text; at its end it is closed */
+/* Reads a ready pipe as printable text, and closes it at end of file */
 static char *pipe_read(int *fd, char text[PIPE_BYTES + 1])
 {
 	ssize_t len = read(*fd, text, PIPE_BYTES);
@@ -172,7 +172,8 @@ static void helper_log(char *text)
 
 enum { SILENT = 0, ENDED = -1 };
 
-/* Waits for news: its status, or one of the above. ctdb_etcd_lock repeats the 0 whenever it renews its lease. */
+/* Waits for the helper, and returns its status character, SILENT or ENDED. ctdb_etcd_lock repeats the 0 whenever it
+ * renews its lease. */
 static int helper_poll(int timeout_ms)
 {
 	struct pollfd p[] = { { .fd = helper.err, .events = POLLIN },
@@ -205,7 +206,7 @@ static enum core_reclock_result helper_failed(struct reclock *r, enum core_reclo
 	return result;
 }
 
-/* Of one that has ended: whether its program, a library, or a command of its script cannot be run */
+/* Whether the helper has exited because its program, a library, or a command of its script cannot be run */
 static bool helper_is_missing(void)
 {
 	siginfo_t end = { 0 };
@@ -285,7 +286,7 @@ static enum core_reclock_result mutex_check(struct reclock *r)
 	return helper_failed(r, CORE_RECLOCK_ERROR, status == ENDED ? "exited" : "lost the lock");
 }
 
-/* One that hangs in the kernel is waited for, like a filesystem: no second one is started beside it */
+/* A helper that hangs in the kernel is waited for, like a filesystem: no second one is started beside it */
 static void mutex_release(struct reclock *r)
 {
 	if (helper.pid != 0) {

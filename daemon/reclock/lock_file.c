@@ -5,10 +5,10 @@
  * POSIX drops a process's locks on a file when the process closes any descriptor of it. So while the lock is held the
  * file is not opened a second time: stat() shows whether the path still names it.
  *
- * Where the cluster filesystem is unmounted, the path leads into the local folder below it, in which any node gets any
- * lock. Joiners are found out by the refused try, but active members are not asked again. So for as long as the engine
- * lives, the folder on which the file's filesystem was mounted has to remain a mount point. The device number would not
- * do: FUSE, NFS and CephFS get a new one with each mount.
+ * Where the cluster filesystem is unmounted, the path leads into the local directory below it, in which any node gets
+ * any lock. Joiners are found out by the refused try, but active members are not asked again. So for as long as the
+ * engine lives, the directory on which the file's filesystem was mounted has to remain a mount point. The device number
+ * would not do: FUSE, NFS and CephFS get a new one with each mount.
  */
 #include "lock_file.h"
 
@@ -35,7 +35,7 @@ static bool is_mount_point(const char *path)
 	       (st.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
 }
 
-/* NULL: not known yet */
+/* The noted mount point; NULL: not known yet */
 static const char *mount_recall(const struct reclock *r, char note[NOTE_SIZE])
 {
 	char *path;
@@ -44,7 +44,7 @@ static const char *mount_recall(const struct reclock *r, char note[NOTE_SIZE])
 	return strtol(note, &path, 10) == getppid() && path[0] == '/' ? path : NULL;
 }
 
-/* Where that fails, an unmounted filesystem is noticed by joiners only */
+/* Notes the file's mount point. If that fails, only joiners notice an unmounted filesystem. */
 static void mount_remember(const struct reclock *r)
 {
 	char real[PATH_MAX], note[NOTE_SIZE];

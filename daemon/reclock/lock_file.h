@@ -5,14 +5,15 @@
 
 #include "backend.h"
 
-/* Only while it is not open. HELD: it is now, but not locked. lock_file_close() follows any result. */
+/* Opens the file, which must not be open yet. HELD: it is open, but not locked. lock_file_close() follows any
+ * result. */
 enum core_reclock_result lock_file_open(struct reclock *r);
-/* Opens it, made if need be, and calls lock(), which returns 0 or sets errno as fcntl() does */
+/* Opens or creates the file, and calls lock(), which returns 0 or sets errno as fcntl() does */
 enum core_reclock_result lock_file_take(struct reclock *r, bool is_shared,
 					int (*lock)(const struct reclock *r, bool is_shared));
 /* HELD if the path still names the file that is open */
 enum core_reclock_result lock_file_check(struct reclock *r);
-/* Closes it, which lets the lock go */
+/* Closes the file, which releases the lock */
 void lock_file_close(struct reclock *r);
 int lock_file_fd(void);
 

@@ -60,7 +60,7 @@ static int tables_list(uint64_t *highest, uint64_t keep)
 	return 0;
 }
 
-/* Any of the errors with which setxattr(2) says that there is no room is -ENOSPC */
+/* Returns -ENOSPC for each error with which setxattr(2) reports a lack of space */
 static int table_set(uint64_t number, struct slice table, int flags)
 {
 	if (table.len > IPC_WITNESS_MAX)
@@ -88,7 +88,7 @@ static int tables_find_highest(uint64_t *highest)
 }
 
 /* A full filesystem must not hold up commits, and the old table must not outlast them. So that one is cleared first,
- * which may also make room. */
+ * which may also free some space. */
 static int table_squeeze(uint64_t number, struct slice table, uint64_t highest, bool *is_full)
 {
 	int rc = highest != 0 ? table_set(highest, cleared, XATTR_REPLACE) : 0;
@@ -131,7 +131,7 @@ static int attributes_try(void)
 	return rc == -ENOSPC ? 0 : rc;
 }
 
-/* A poll writes nothing, which would fill GlusterFS's log */
+/* A poll does not write, because that would fill GlusterFS's log */
 static int table_read(bool is_poll, uint64_t *highest, struct slice *table)
 {
 	static uint8_t value[XATTR_SIZE_MAX];

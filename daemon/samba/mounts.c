@@ -40,7 +40,7 @@ static int mount_add(struct mounts *m, const struct mntent *e)
 	return to->directory != NULL && to->source != NULL && to->type != NULL ? 0 : -ENOMEM;
 }
 
-/* rc: of reading them, which is returned */
+/* Sorts and links the mounts. rc: the result of reading them, which is passed on */
 static int mounts_finish(struct mounts *m, int rc)
 {
 	if (rc != 0)
@@ -80,7 +80,7 @@ void mounts_free(struct mounts *m)
 	*m = (struct mounts){ NULL, 0 };
 }
 
-/* The number of mounts whose folders sort before this text, or are equal to it */
+/* The number of mounts whose directories sort before this text, or are equal to it */
 static size_t mounts_up_to(const struct mounts *m, const char *directory)
 {
 	size_t low = 0, high = m->n;
@@ -96,7 +96,7 @@ static size_t mounts_up_to(const struct mounts *m, const char *directory)
 	return low;
 }
 
-/* The topmost one at exactly this folder, or NULL */
+/* The topmost mount at exactly this directory, or NULL */
 static const struct mount *mount_at(const struct mounts *m, const char *directory)
 {
 	size_t n = mounts_up_to(m, directory);
@@ -132,7 +132,7 @@ static char *word_take(char **line)
 	return word;
 }
 
-/* "ID PARENT MAJOR:MINOR ROOT FOLDER OPTIONS [TAG...] - TYPE SOURCE OPTIONS": proc_pid_mountinfo(5) */
+/* "ID PARENT MAJOR:MINOR ROOT DIRECTORY OPTIONS [TAG...] - TYPE SOURCE OPTIONS": proc_pid_mountinfo(5) */
 static int details_add(struct mounts *m, char *line)
 {
 	char *words[5], *rest = strstr(line, " - "), *minor;
@@ -163,7 +163,7 @@ static int details_add(struct mounts *m, char *line)
 }
 
 struct shown {
-	uint64_t dev; /* of the topmost mount at the folder */
+	uint64_t dev; /* of the topmost mount at the directory */
 	struct mount *mount;
 };
 
@@ -264,7 +264,7 @@ static bool may_hang(const struct mount *m)
 	return mount_is_shared(m) || mount_is_automatic(m) || strcmp(m->type, "lustre") == 0;
 }
 
-/* If `done` is a link, puts its target in front of `rest`, and takes it off `done`. Whether it has. */
+/* If `done` is a link, puts its target in front of `rest`, and takes it off `done`. Returns whether it did. */
 static bool link_follow(const struct mounts *m, char *done, const char *rest, char todo[PATH_MAX])
 {
 	char target[PATH_MAX];

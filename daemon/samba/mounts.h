@@ -13,18 +13,19 @@
 
 struct mount {
 	char *directory, *source, *type;
-	const struct mount *lowest; /* at this folder: itself, unless it was mounted over another */
+	/* At this directory: itself, unless it was mounted over another */
+	const struct mount *lowest;
 	size_t line;
 
 	/* Only by mounts_read_details() */
 	char *root; /* the directory of the filesystem that is mounted */
 	uint64_t dev;
-	/* By line, all mounts whose folder shows the same device as this one's */
+	/* By line, all mounts whose directory shows the same device as this one's */
 	const struct mount *first_of_device, *next_of_device;
 };
 
 struct mounts {
-	struct mount *list; /* by folder, then by line */
+	struct mount *list; /* by directory, then by line */
 	size_t n;
 };
 
@@ -33,7 +34,8 @@ int mounts_read(const char *path, struct mounts *m);
 /* The same from a file like MOUNT_DETAILS_PATH */
 int mounts_read_details(const char *path, struct mounts *m);
 void mounts_free(struct mounts *m);
-/* The topmost of the mounts that are nearest above a resolved path; lent. If there is none, one whose texts are "". */
+/* The topmost mount at the nearest mount point above a resolved path; lent. If there is none, a mount with empty
+ * strings. */
 const struct mount *mounts_find(const struct mounts *m, const char *path);
 /* The first of the *n mounts that are below a resolved path, and not at it; lent */
 const struct mount *mounts_below(const struct mounts *m, const char *path, size_t *n);
@@ -45,7 +47,7 @@ void mounts_resolve(const struct mounts *m, const char *path, char resolved[PATH
 bool mount_is_shared(const struct mount *m);
 /* Whether filesystems are mounted there on demand */
 bool mount_is_automatic(const struct mount *m);
-/* Whether a resolved path is that folder, or below it */
+/* Whether a resolved path is that directory, or below it */
 bool path_is_below(const char *path, const char *directory);
 
 #endif

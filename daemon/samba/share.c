@@ -164,8 +164,8 @@ static uint64_t name_hash(const char *name)
 	return sum * 1103515243U + 12345U;
 }
 
-/* Both modules take the first line of the table whose folder has the file's st_dev. That is so for all mounts at one
- * folder, so a mount over another one, such as over autofs, goes by the source of the lower one. */
+/* Both modules take the first line of the table whose directory has the file's st_dev. That is so for all mounts at one
+ * directory, so a mount over another one, such as over autofs, goes by the source of the lower one. */
 static uint64_t fileid_of_mount(const struct smb_conf *conf, size_t section,
 				const struct mount *top, uint64_t dev, const uint64_t *fsid)
 {

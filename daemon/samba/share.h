@@ -27,10 +27,10 @@ const char *share_reach_name(enum share_reach reach);
 /* Whether clients can connect to that section for files */
 bool share_has_files(const struct smb_conf *conf, size_t section);
 bool share_is_writable(const struct smb_conf *conf, size_t section);
-/* path gets an absolute one, which is not resolved yet, or "" */
+/* Sets path to the share's absolute but unresolved path, or to "" */
 enum share_reach share_path(const struct smb_conf *conf, size_t section, char path[PATH_MAX]);
-/* Takes off the quotes, and replaces %h, and %S if there is a share. Whether no other variable is left; if one is,
- * the text ends before it. */
+/* Takes off the quotes, and replaces %h, and %S if there is a share. Returns whether no other variable is left; if one
+ * is, the text ends before it. */
 bool smb_text_expand(const char *text, const char *share, char expanded[PATH_MAX]);
 
 const char *share_fileid_algorithm(const struct smb_conf *conf, size_t section);
@@ -42,21 +42,22 @@ const char *share_fileid_excluding_list(const struct smb_conf *conf, size_t sect
 bool share_fileid_has_lists(const struct smb_conf *conf, size_t section);
 /* Whether vfs_fileid makes the share's ids, and does so from the table of mounts */
 bool share_fileid_reads_mounts(const struct smb_conf *conf, size_t section);
-/* What stands for the device in the ids of files on that mount, whose st_dev and f_fsid are given. 0, or -EINVAL: smbd
+/* Computes the device part of the ids of files on that mount, whose st_dev and f_fsid are given. 0, or -EINVAL: smbd
  * refuses the share, because it does not know the algorithm. */
 int share_device_id(const struct smb_conf *conf, size_t section, const struct mount *m,
 		    uint64_t dev, uint64_t fsid, uint64_t *id);
-/* Whether all its files have ids for this node alone */
+/* Whether all of the share's files have ids for this node alone */
 bool share_has_local_ids(const struct smb_conf *conf, size_t section);
 /* Whether two shares agree in that, and in what makes those ids local */
 bool share_nolock_alike(const struct smb_conf *conf, size_t a, size_t b);
-/* Whether their settings make the same ids on any mount, but for the files and directories that they exempt from locking */
+/* Whether two shares' settings make the same ids on any mount, but for the files and directories that they exempt from
+ * locking */
 bool share_ids_alike(const struct smb_conf *conf, size_t a, size_t b);
 /* The same, for the mounts that neither share's lists exclude */
 bool share_algorithms_alike(const struct smb_conf *conf, size_t a, size_t b);
 /* The fileid:nolock_paths that are in effect */
 const char *share_nolock_paths(const struct smb_conf *conf, size_t section);
-/* Takes the next one off that list, as an absolute path; false at its end. directory: the share's */
+/* Takes the next path off that list, as an absolute path; false at its end. directory: the share's */
 bool share_nolock_next(const char **list, const char *directory, char path[PATH_MAX]);
 /* Whether the id of a named stream depends on st_dev, whatever stands for the device. hash_inode() makes the stream's
  * inode number from it, and vfs_fileid does not change that number (Samba 4.17 to 4.25). */

@@ -39,7 +39,7 @@ struct share_roots {
 	struct share_root_verdict at_best;
 };
 
-/* The text is followed by the name of that share; 0: of none */
+/* Appends the name of the share `section` to the text, unless that is 0 */
 static struct share_root_verdict verdict_of(const struct share_roots *r, enum share_root_risk risk,
 					    const char *text, size_t section)
 {

@@ -95,7 +95,7 @@ const char *smb_conf_text(const struct smb_conf *conf, size_t section, const cha
 	return value != NULL ? value : dflt;
 }
 
-/* What is neither true nor false is false to Samba (lp_bool()) */
+/* Samba reads an invalid boolean as false (lp_bool()) */
 static bool is_true(const char *value)
 {
 	return strcasecmp(value, "yes") == 0 || strcasecmp(value, "true") == 0 ||

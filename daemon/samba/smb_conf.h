@@ -21,7 +21,7 @@ struct smb_section {
 };
 
 struct smb_conf {
-	char *text; /* that all strings are in */
+	char *text; /* holds all the strings */
 	struct smb_setting *settings;
 	struct smb_section *sections; /* [global] is the first */
 	size_t n_sections;
@@ -39,20 +39,20 @@ const char *smb_section_text(const struct smb_section *section, const char *name
 const char *smb_conf_text(const struct smb_conf *conf, size_t section, const char *name,
 			  const char *dflt);
 bool smb_conf_bool(const struct smb_conf *conf, size_t section, const char *name, bool dflt);
-/* Whether a list of Samba's has this word. A module's may have ":parameters" behind it. */
+/* Whether a list of Samba's has this word. A module's name may be followed by ":parameters". */
 bool smb_list_has(const char *list, const char *word);
-/* Where in the list; NULL: nowhere */
+/* The word's position in the list, or NULL */
 const char *smb_list_find(const char *list, const char *word);
 /* Takes the next word off the list, without its quotes, and cut to fit. False at the end. */
 bool smb_list_next(const char **list, char *word, size_t size);
 /* As smb_list_has(), for paths: they may be quoted, and a colon means nothing */
 bool smb_list_has_exactly(const char *list, const char *word);
-/* Its words, with one space between them; cut to fit */
+/* Copies the list's words, with one space between them; cut to fit */
 void smb_list_join(const char *list, char *text, size_t size);
 
 /* testparm leaves out of its output what its Samba does not know. Its log has that, at SMB_LOG_LEVEL. */
 #define SMB_LOG_LEVEL "5"
-/* The command line. The checks of testparm itself would look into folders of the cluster filesystem. */
+/* The command line. The checks of testparm itself would look into directories of the cluster filesystem. */
 #define SMB_TESTPARM(path)                                                                         \
 	{                                                                                          \
 		"testparm", "--suppress-prompt", "--skip-logic-checks", "-d", SMB_LOG_LEVEL, path, \

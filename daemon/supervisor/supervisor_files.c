@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * supervisor_files.c: makes the run file, the pid file and the socket again when they have been removed or replaced.
+ * supervisor_files.c: recreates the run file, the pid file and the socket when they have been removed or replaced.
  * Without them the agent would report a running daemon as stopped, and could not stop it.
  *
  * The run file comes first. If another supervisor has locked a new one, the other names are its own too.
@@ -15,7 +15,7 @@
 #include "daemon/common/log.h"
 #include "lib/run_file.h"
 
-/* Passes rc on if it is an error */
+/* Logs a recreated file. Returns rc if it is an error, and otherwise 0. */
 static int restored_log(const struct supervisor *s, const char *name, int rc)
 {
 	if (rc > 0)

@@ -74,7 +74,7 @@ struct users {
 	size_t bytes, lookups, omitted;
 };
 
-/* In lower case, as the keys of passdb.tdb are */
+/* Reads /etc/passwd, with the names in lower case like the keys of passdb.tdb */
 static void passwd_read(json *local)
 {
 	FILE *f = fopen("/etc/passwd", "re");

@@ -71,7 +71,7 @@ struct connect_report {
 	struct admission_result result;
 	union listen_address to, from; /* AF_UNSPEC: not found yet */
 	enum smb_step reached, denied;
-	enum smb_step passed; /* the furthest with these settings */
+	enum smb_step passed; /* the furthest step passed with these settings */
 };
 
 struct connect_test {

@@ -53,7 +53,7 @@ static char *stamps_read(const struct watch *w)
 	return text;
 }
 
-/* A new process costs far more than a few stat() calls, so this one repeats them for a while unless it has news */
+/* A new process costs far more than a few stat() calls, so this one repeats them for a while until a stamp changes */
 static int stamps_print(void *arg)
 {
 	const struct watch *w = arg;
@@ -90,7 +90,7 @@ static void stamps_take(struct watch *w)
 	w->stamps = now;
 }
 
-/* Its version comes first. A running smbd may have another, after an upgrade. */
+/* Prints testparm's version first. A running smbd may have another, after an upgrade. */
 static int testparm_run(void *arg)
 {
 	const struct watch *w = arg;
@@ -182,7 +182,7 @@ void config_settle(struct watch *w)
 	if (w->smbd < SMBD_STOPPED)
 		return;
 	task_start_if_due(&w->stamp, stamps_print, w, w->now_ms);
-	/* The stamps are from before it reads. */
+	/* The stamps must be taken before testparm reads the files */
 	if (w->stamps != NULL && config_may_read(w))
 		task_start_if_due(&w->config, testparm_run, w, w->now_ms);
 }

@@ -103,7 +103,7 @@ static bool modules_differ(const struct watch *w)
 	return false;
 }
 
-/* smbd may wait for a mount, which vfs_fileid looks at, or for winbindd. Their own tests say how bad that is. */
+/* smbd may wait for a mount, which vfs_fileid examines, or for winbindd. Their own tests say how bad that is. */
 enum serving_impact connect_impact(const struct watch *w)
 {
 	enum admission_state state = w->connect.admission.result.state;

@@ -102,7 +102,7 @@ static bool way_try(const struct watch *w, struct connect_report *r)
 	fd = smb2_open(&r->to.any, &r->from.any, listen_address_size(&r->to), NO_DEADLINE, &p);
 	if (fd < 0)
 		return false;
-	if (r->denied == SMB_STEP_NEGOTIATE) /* that was another way */
+	if (r->denied == SMB_STEP_NEGOTIATE) /* the denial was for another address */
 		r->denied = SMB_STEP_NONE;
 	r->result = (struct admission_result){ .state = ADMISSION_OK };
 	r->reached = tree_connect_try(fd, last_step(w, r), NO_DEADLINE, &p);
@@ -150,7 +150,8 @@ static void way_find(const struct watch *w, struct connect_report *r)
 	r->to.any.sa_family = AF_UNSPEC;
 }
 
-/* Whether the settings explain it. Hosts are checked by the main smbd's settings, which may be minutes behind. */
+/* Whether the settings explain the denial. Hosts are checked by the main smbd's settings, which may be minutes
+ * behind. */
 static bool denial_is_configured(const struct watch *w, const struct connect_report *r)
 {
 	if (r->denied == SMB_STEP_NEGOTIATE)

@@ -19,7 +19,7 @@
 #define GLOBALS_MAX 200
 #define NAME_SIZE   64
 
-/* Each has a '|' on both sides. doc/reference.md names them, under settings-differ. */
+/* Each name has a '|' on both sides. doc/reference.md names them, under settings-differ. */
 static const char not_compared[] =
     /* Where the settings come from */
     "|include|copy|config file"
@@ -102,7 +102,7 @@ json *digest_of_share(const struct watch *w, const struct share *s)
 	return digest_json(section_digest(&w->conf.sections[s->section]));
 }
 
-/* Returns the sum of those that have no room */
+/* Adds a digest for each setting. Returns the sum of those that do not fit. */
 static uint32_t globals_add(json *to, const struct smb_section *global)
 {
 	uint32_t rest = 0;

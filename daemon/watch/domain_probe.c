@@ -102,7 +102,7 @@ struct search {
 	unsigned int tried;
 };
 
-/* Whether the search is over */
+/* Tries one account. Returns whether the search is over. */
 static bool candidate_try(struct search *s, struct slice rid)
 {
 	char text[SID_TEXT_SIZE + 16];

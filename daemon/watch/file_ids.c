@@ -146,7 +146,7 @@ static void conflict_add(struct comparison *c, const struct place *outer, const 
 									  : "settings");
 }
 
-/* outers: the n places that contain it, the nearest last. False: no client reaches it. */
+/* outers: the n places that contain p, the nearest last. False: no client reaches p. */
 static bool place_judge(struct comparison *c, struct place *p, struct place **outers, size_t n)
 {
 	for (size_t i = 1; i <= n && i <= OUTERS_MAX; i++) {
@@ -189,7 +189,7 @@ static bool is_of_cluster(const struct mount *m)
 		strstr(m->type, "ceph") != NULL);
 }
 
-/* Those that have no share of their own. False: there is no room for all. */
+/* Lists the nested mounts that have no share of their own. False: not all of them fit. */
 static bool nested_list(const struct comparison *c, const struct places *all, json *list)
 {
 	bool *is_done = must_alloc(c->mounts.n + 1, sizeof(*is_done));

@@ -25,7 +25,7 @@ static int text_write(int fd, const char *text)
 	return fd_write(fd, text, strlen(text) + 1);
 }
 
-/* Its input is what check_findings() describes */
+/* cotdb-check's input is what check_findings() describes */
 static int check_run(void *arg)
 {
 	const struct watch *w = arg;
@@ -64,7 +64,7 @@ void findings_settle(struct watch *w)
 {
 	if (task_has_ended(&w->check, w->now_ms)) {
 		task_take_json(w, &w->check, &w->findings_json, PART_FINDINGS);
-		/* What a simulation has cost says nothing about the next run, which has its answer */
+		/* The cost of a simulation says nothing about the next run, which reuses its result */
 		if (w->check.rested_ms > w->now_ms + REST_MAX_MS)
 			w->check.rested_ms = w->now_ms + REST_MAX_MS;
 	}

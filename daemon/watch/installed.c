@@ -24,7 +24,7 @@ void installed_check(struct watch *w)
 		return;
 	if (w->installed.text[0] != '\0' || strcmp(now.text, build_text(w, "stamp")) != 0) {
 		task_request(&w->check, w->now_ms);
-		task_request(&w->config, w->now_ms); /* testparm is another one, too */
+		task_request(&w->config, w->now_ms); /* testparm has changed too */
 	}
 	w->installed = now;
 }

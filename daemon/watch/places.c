@@ -49,7 +49,7 @@ static char *key_of(const struct mount *m, const char *path)
 	return key;
 }
 
-/* Lent until the next call; NULL: there are too many, or it is on no mount */
+/* Adds a place, lent until the next call; NULL: there are too many, or the path is on no mount */
 static struct place *place_add(struct search *s, const char *resolved)
 {
 	const struct mount *m = mounts_find(s->mounts, resolved);
@@ -175,7 +175,7 @@ static bool pattern_append(struct pattern *p, const char *text, const char *shar
 	return *text == '\0';
 }
 
-/* The name that has so many slashes behind it; changes the path */
+/* The path's component that is followed by that many slashes; modifies the path */
 static char *name_cut(char *path, size_t slashes)
 {
 	char *slash;

@@ -29,7 +29,7 @@ struct places {
 /* Borrows w and the mounts, which are those of mounts_read_details(), until places_free() */
 void places_find(const struct watch *w, const struct mounts *mounts, struct places *to);
 void places_free(struct places *p);
-/* Whether a client can be the one that its path is for. This may ask a domain controller, once for each place. */
+/* Whether the user or group in the place's path exists. This may ask a domain controller, once for each place. */
 bool place_has_client(const struct smb_conf *conf, struct place *p);
 
 #endif

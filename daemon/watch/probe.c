@@ -34,7 +34,8 @@ static bool is_ceph(const struct storage *s)
 	return strstr(s->type, "ceph") != NULL;
 }
 
-/* NFS may squash root, and FUSE may admit only one user. But Ceph's kernel client says this after its eviction. */
+/* NFS may squash root, and FUSE may admit only one user. But Ceph's kernel client returns these errors after its
+ * eviction. */
 bool probe_is_denied(const struct storage *s, int error)
 {
 	return (error == EACCES || error == EPERM) && !is_ceph(s);
@@ -77,7 +78,7 @@ static int directory_stat(const char *path, struct probe_result *r)
 	return S_ISDIR(st.stx_mode) ? 0 : ENOTDIR;
 }
 
-/* Reports its answer at once, so that a silent monitor can be told from a filesystem that is out of reach */
+/* Reports the MDS's answer at once, so that a silent monitor can be told from a filesystem that is out of reach */
 static int mds_ask(const struct storage *s)
 {
 	const struct probe_result r = { .share = PROBE_MDS };
@@ -100,7 +101,7 @@ static int servers_ask(const struct storage *s)
 	return lstat(name, &st) == 0 || errno == ENOENT ? 0 : errno;
 }
 
-/* While it has the folder open, whoever wants to unmount can find this process and kill it, as
+/* While the probe has the directory open, whoever wants to unmount can find this process and kill it, as
  * ocf:heartbeat:Filesystem does. O_PATH asks the filesystem nothing. */
 static int storage_test(const struct storage *s, struct probe_result *r)
 {

@@ -25,7 +25,7 @@ static const char *const state_names[] = {
 	[STATE_HANGS] = "hangs",	 [STATE_NOT_MOUNTED] = "not-mounted",
 };
 
-/* null: never */
+/* Adds the time since then_ms, or null if that is 0 */
 static void add_age(json *to, const char *name, const struct watch *w, uint64_t then_ms)
 {
 	json_object_object_add(
@@ -51,7 +51,8 @@ static json *task_json(const struct watch *w, const struct task *t, const struct
 	return to;
 }
 
-/* NULL: it is not full, or no client could write to it anyway. CephFS has no limit on inodes, whatever it reports. */
+/* NULL: the storage is not full, or no client could write to it anyway. CephFS has no limit on inodes, whatever it
+ * reports. */
 static const char *shortage_name(const struct watch *w, const struct storage *s)
 {
 	if (s->state != STATE_OK || s->seen.is_read_only || s->seen.shortage == SHORTAGE_NONE ||
@@ -84,7 +85,7 @@ static json *storage_json(const struct watch *w, const struct storage *s)
 	return to;
 }
 
-/* Those that are not ok come first, in case there is no room for all. bytes: what their tests have taken of it */
+/* Storages that are not ok come first, in case not all fit. bytes: how much of the limit their tests have used */
 static json *storages_json(const struct watch *w, size_t bytes)
 {
 	json *list = json_object_new_array();
@@ -240,7 +241,8 @@ static json *id_json(bool is_known, uint64_t id)
 	return is_known ? json_object_new_string(text) : NULL;
 }
 
-/* The one that has all but the names in common with this share; by_key finds it again */
+/* Finds or adds the group of shares with the same state, mount, modules and device. by_key is the index of the
+ * groups. */
 static json *group_of(const struct watch *w, const struct share *s, json *groups, json *by_key,
 		      size_t *bytes)
 {
@@ -276,7 +278,7 @@ static json *group_of(const struct watch *w, const struct share *s, json *groups
 	return group;
 }
 
-/* At most, in JSON */
+/* An upper bound for the text's length in JSON */
 static size_t text_bytes(const char *text)
 {
 	size_t n = 4;

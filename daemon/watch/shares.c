@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The deepest one above the path that this node lacks; NULL: none */
+/* The deepest mount point above the path that other nodes have and this one lacks, or NULL */
 static const char *mount_find_missing(const struct watch *w, const char *path,
 				      const struct mount *m)
 {
@@ -74,7 +74,7 @@ static bool is_listed_optional(const struct watch *w, const char *mount)
 	return smb_list_has_exactly(list, mount) || smb_list_has_exactly(list, slashed);
 }
 
-/* What is known of a storage or a share stays, if it is the same one as before */
+/* Assigns the shares to storages. Those that have not changed keep their state. */
 static void shares_place(struct watch *w)
 {
 	json *by_directory = json_object_new_object();
@@ -212,7 +212,7 @@ static bool has_any_more(const struct serving_mounts *a, const struct serving_mo
 	return false;
 }
 
-/* A mount counts once it has worked there, and then for as long as it is there */
+/* Another node's mount counts once it has worked, and then for as long as it stays mounted */
 void shares_elsewhere(struct watch *w, struct serving_mounts *mounts)
 {
 	bool are_others;

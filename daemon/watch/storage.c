@@ -85,8 +85,9 @@ static uint64_t hash_add(uint64_t hash, const void *p, size_t len)
 	return hash;
 }
 
-/* The same on all nodes that see one directory, however they have mounted it. The root of each Gluster volume is inode
- * 1. Local disks of nodes that were installed alike have the same inodes, too, but not from the same moment. */
+/* An id that is the same on all nodes that see one directory, however they have mounted it. The root of each Gluster
+ * volume is inode 1. Local disks of nodes that were installed alike have the same inodes, too, but not from the same
+ * moment. */
 static uint64_t directory_id(const struct mount *m, const struct probe_result *r)
 {
 	const char *type = strstr(m->type, "ceph") != NULL ? "ceph"
@@ -196,7 +197,7 @@ static void result_take(struct watch *w, struct storage *s, struct probe_result 
 	else if (s->probe_plan == w->plan && r->share < w->n_shares &&
 		 w->shares[r->share].storage == s)
 		share_take(w, &w->shares[r->share], r);
-	else /* of a plan that is no more */
+	else /* the result is from an outdated plan */
 		s->wants_all = true;
 	s->answered_ms = s->progress_ms = w->now_ms;
 	state_set(w, s, s->seen.error != 0 ? STATE_FAILED : STATE_OK);
@@ -251,7 +252,7 @@ static int probe_work(void *arg)
 	return probe_run(o->watch, o->storage, o->count);
 }
 
-/* It goes to the end of the list, so that each storage gets its turn if there are many */
+/* The storage goes to the end of the list, so that each one gets its turn if there are many */
 static void probe_start(struct watch *w, struct storage *s)
 {
 	struct probe_order order = { w, s, s->n_shares };
@@ -304,7 +305,7 @@ void storage_doubt(const struct watch *w, struct storage *s)
 {
 	if (s->doubted_ms == 0)
 		s->doubted_ms = w->now_ms;
-	s->is_probing_all = false; /* the one that runs may have passed the share */
+	s->is_probing_all = false; /* the running probe may be past the share */
 	s->started_ms = 0;
 }
 

@@ -8,8 +8,8 @@
 #include <string.h>
 
 #define RETRY_MS 5000U
-#define REST_TIMES                                                                                 \
-	4U /* the CPU time of a run: the pause after it, however often its input changes */
+/* The pause after a run, as a multiple of its CPU time, however often its input changes */
+#define REST_TIMES 4U
 
 void *must_alloc(size_t n, size_t size)
 {
@@ -64,7 +64,7 @@ bool task_has_ended(struct task *t, uint64_t now_ms)
 	return t->job.has_ended;
 }
 
-/* With the last line of its errors */
+/* Notes a failure, with the last line of the job's standard error */
 static void error_note(struct task *t)
 {
 	size_t len;

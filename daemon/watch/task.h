@@ -11,7 +11,7 @@ char *must_copy(const char *text);
 
 struct task_rules {
 	const char *name;  /* for its error */
-	uint64_t limit_ms; /* then it is killed */
+	uint64_t limit_ms; /* a longer run is killed */
 	uint64_t
 	    period_ms; /* without a change; longer if it would take more than 1/share of a core */
 	uint64_t share;
@@ -29,7 +29,7 @@ struct task {
 };
 
 void task_request(struct task *t, uint64_t now_ms);
-/* Starts it if it is due. A run that cannot be killed keeps the next one from starting. */
+/* Starts the task if it is due. A run that cannot be killed keeps the next one from starting. */
 void task_start_if_due(struct task *t, int (*work)(void *arg), void *arg, uint64_t now_ms);
 /* Whether a run has ended; then task_end() has to follow. Kills one that takes too long. */
 bool task_has_ended(struct task *t, uint64_t now_ms);

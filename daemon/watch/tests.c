@@ -32,7 +32,7 @@ static void test_add(struct serving_tests *t, const char *name, enum serving_res
 	t->n++;
 }
 
-/* Of the shares that are not optional, by their state */
+/* Counts of the shares that are not optional, by state */
 struct tally {
 	size_t all, working, of[STATE_NOT_MOUNTED + 1];
 	bool has_directory;
@@ -66,7 +66,7 @@ static bool is_slow(const struct watch *w, const struct storage *s)
 	       ms_since(w->now_ms, s->doubted_ms) >= PROBE_SLOW_MS;
 }
 
-/* What its shares show to be wrong with it, or NULL. Their results may be older than its own. */
+/* The storage's fault as its shares show it, or NULL. Their results may be older than the storage's. */
 static const char *shares_fault(const struct storage *s)
 {
 	size_t absent = 0, present = 0;
@@ -82,7 +82,7 @@ static const char *shares_fault(const struct storage *s)
 		else if (share->state != STATE_UNCHECKED || probe_is_denied(s, share->seen.error))
 			present++;
 	}
-	/* A single one may be misspelt */
+	/* A single missing path may be a typo */
 	return absent > 1 && present == 0 ? "has none of its shares" : NULL;
 }
 
@@ -104,7 +104,7 @@ bool share_may_work(const struct watch *w, const struct share *s)
 	       strcasecmp(w->conf.sections[s->section].name, "print$") != 0;
 }
 
-/* Of that storage's fault */
+/* The impact of that storage's fault */
 static enum serving_impact impact_of(const struct storage *s, const struct tally *n)
 {
 	const struct share *share = s->first;

@@ -35,7 +35,7 @@
 /* A probe that hangs is replaced early only while fewer abandoned jobs than this remain */
 #define STRAYS_FEW 16U
 
-/* Of a share or a storage */
+/* The state of a share or a storage */
 enum state {
 	STATE_UNTESTED,
 	STATE_OK,
@@ -52,11 +52,11 @@ enum shortage { SHORTAGE_NONE, SHORTAGE_SPACE, SHORTAGE_INODES };
 
 #define PROBE_STORAGE UINT32_MAX
 #define PROBE_MDS     (UINT32_MAX - 1) /* comes first on CephFS, when the MDS has answered */
-/* A probe writes one about its storage, and then one for each share */
+/* A probe writes one result about its storage, and then one for each share */
 struct probe_result {
 	uint32_t share; /* its index, or one of the above */
 	int32_t error;	/* an errno */
-	uint32_t mount; /* index of the one that the directory is really on */
+	uint32_t mount; /* index of the mount that the directory is really on */
 	uint16_t is_read_only, shortage;
 	uint64_t dev, fsid, inode, birth_ns, free_bytes;
 };
@@ -81,7 +81,7 @@ struct storage {
 	TAILQ_ENTRY(storage) link;
 	char *directory, *source, *type;
 	bool is_shared, is_mounted, is_optional;
-	bool is_automount;	    /* that is not mounted now; a probe has it tried */
+	bool is_automount;	    /* not mounted now; a probe triggers it */
 	struct share *first, *turn; /* turn: the next one to be tested */
 	size_t n_shares;
 
@@ -90,10 +90,11 @@ struct storage {
 	uint64_t probe_plan;  /* the plan that it was started with */
 	uint64_t progress_ms; /* since when an answer is awaited; 0: none is */
 	uint64_t answered_ms, started_ms, all_due_ms;
-	bool wants_all; /* shares in one probe */
+	bool wants_all; /* the next probe should test all shares */
 	bool is_probing_all;
 	bool awaits_monitor; /* of Ceph */
-	uint64_t doubted_ms; /* since when storage_doubt() waits for that; 0: it does not */
+	/* Since when storage_doubt() has waited for a probe of all shares; 0: it does not */
+	uint64_t doubted_ms;
 
 	struct probe_result seen;
 	enum state state;
@@ -126,13 +127,13 @@ struct watch {
 	enum smbd_state smbd;
 	char config_path[PATH_MAX];
 	uint64_t cib_version, registry_version, accounts_version, secrets_version;
-	uint64_t stalled_ms; /* when it last kept its clients waiting */
+	uint64_t stalled_ms; /* when the engine last kept its clients waiting */
 	struct serving_mounts elsewhere;
 
 	/* config.c */
 	struct task stamp, config;
 	char *stamps, *dump, *log; /* the last outputs */
-	json *files;		   /* its names are those of the files to watch */
+	json *files;		   /* its keys are the files to watch */
 	struct smb_conf conf;	   /* no sections: not read yet */
 
 	struct task accounts, check;
@@ -150,7 +151,7 @@ struct watch {
 	size_t resolved_len;
 	uint64_t plan; /* grows when the indexes of shares or mounts change */
 	TAILQ_HEAD(, storage) storages;
-	json *had; /* its names are the folders at which this process has seen shared storage */
+	json *had; /* its keys are the directories at which this process has seen shared storage */
 
 	/* file_ids.c */
 	struct task file_ids;
@@ -218,24 +219,24 @@ void other_mounts_settle(struct watch *w);
 
 void shares_init(struct watch *w);
 void shares_settle(struct watch *w);
-/* w->conf is another one */
+/* Call after w->conf has changed */
 void shares_renew(struct watch *w);
 void shares_mounts_changed(struct watch *w, const char *mounts_path);
 /* Borrows *mounts until return, and changes it */
 void shares_elsewhere(struct watch *w, struct serving_mounts *mounts);
 
-/* Without shares; mount: NULL if nothing is mounted at the folder */
+/* Adds a storage without shares; mount: NULL if nothing is mounted at the directory */
 struct storage *storage_new(struct watch *w, const char *directory, const struct mount *mount);
 void storage_free(struct watch *w, struct storage *s);
-/* Its test has begun or ceased to fail on another node */
+/* The storage's test has begun or ceased to fail on another node */
 void storage_doubt(const struct watch *w, struct storage *s);
 void storages_settle(struct watch *w);
 enum state share_state(const struct share *s);
-/* Whether the admin has said that it, or its mount, does not count for the addresses */
+/* Whether the admin has said that the share, or its mount, does not count for the addresses */
 bool share_is_optional(const struct share *s);
-/* Whether its directory is there, so that its ids are known */
+/* Whether the share's directory exists, so that its ids are known */
 bool share_has_ids(const struct share *s);
-/* Of a share that is not ok, or only partly tested; NULL: there is no more to say */
+/* Why a share is not ok, or only partly tested; NULL: there are no details */
 const char *share_why(const struct share *s);
 
 /* In a job: tests the storage, and `count` shares from s->turn on */
@@ -248,10 +249,10 @@ bool probe_is_denied(const struct storage *s, int error);
 void task_take_json(struct watch *w, struct task *t, json **result, enum serving_part part);
 /* The caller's to put */
 json *report_part(const struct watch *w, enum serving_part part);
-/* Whether users may be at work in it */
+/* Whether users may be working in the share */
 bool share_may_work(const struct watch *w, const struct share *s);
 bool socket_is_there(const struct watch *w);
-/* t->list has room for SERVING_TESTS_MAX */
+/* t->list must hold SERVING_TESTS_MAX */
 void report_tests(const struct watch *w, struct serving_tests *t);
 
 #endif

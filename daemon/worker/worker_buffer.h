@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* worker_buffer.h: what is read under a lock is copied here, and sent when the lock is let go */
+/* worker_buffer.h: records are copied here under a lock, and sent after its release */
 #ifndef COTDB_WORKER_BUFFER_H
 #define COTDB_WORKER_BUFFER_H
 
@@ -15,7 +15,7 @@ struct worker_buffer {
 	size_t len, size;
 };
 
-/* Room for more bytes behind len; 0 or -ENOMEM */
+/* Reserves `more` bytes after len; 0 or -ENOMEM */
 static inline int worker_buffer_grow(struct worker_buffer *b, size_t more)
 {
 	size_t size = b->size != 0 ? b->size : 1U << 17;
@@ -33,7 +33,7 @@ static inline int worker_buffer_grow(struct worker_buffer *b, size_t more)
 	return 0;
 }
 
-/* Key and value, each as a block; 0 or -ENOMEM */
+/* Appends key and value, each as a block; 0 or -ENOMEM */
 static inline int worker_buffer_add(struct worker_buffer *b, TDB_DATA key, TDB_DATA value)
 {
 	size_t need = 2 * sizeof(uint32_t) + key.dsize + value.dsize;

@@ -11,15 +11,14 @@
 #include "daemon/common/space.h"
 #include "lib/shell_word.h"
 
-/* The folder is brought to disk in any case: libtdb does that with the file only, which may be new
- */
+/* Always syncs the directory: the file may be new, and libtdb syncs only the file */
 int worker_note(struct tdb_context *tdb, const char *path, const struct history_of *next)
 {
 	static struct history_note note;
 	struct core_content now = { 0 };
 	int rc;
 
-	if (next->generation == 0) /* not cotdb's own, and without a past */
+	if (next->generation == 0) /* a foreign version has no history */
 		return state_folder_sync(path);
 	rc = tdb != NULL ? records_name_read(tdb, &now) : 0;
 	if (rc != 0)
@@ -43,7 +42,7 @@ static bool is_sequence(const void *key, size_t len)
 	return len == sizeof(SEQUENCE_KEY) && memcmp(key, SEQUENCE_KEY, len) == 0;
 }
 
-/* Of a record without a body clients say that there is none */
+/* Clients treat a record without data as absent */
 static bool has_content(const void *key, size_t key_len, size_t value_len)
 {
 	return value_len > RECORD_HEADER_SIZE && !is_sequence(key, key_len);
@@ -72,7 +71,7 @@ static int same_compare(TDB_DATA key, TDB_DATA value, void *arg)
 	return 0;
 }
 
-/* With all records locked */
+/* Whether the file has exactly these records. The caller holds the all-record lock. */
 static bool are_same(struct tdb_context *tdb, struct slice records)
 {
 	struct cursor c = cursor_of(records.p, records.len);

@@ -140,7 +140,7 @@ static int stream_next(struct cursor *c, struct slice *key, struct slice *value)
 		   : 0;
 }
 
-/* Into a file that is empty */
+/* Stores the stream's records in an empty file */
 static int content_fill(struct tdb_context *to, void *arg)
 {
 	const struct content *content = arg;

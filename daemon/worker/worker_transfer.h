@@ -13,16 +13,16 @@
 int worker_dump(int fd, struct tdb_context *tdb, uint64_t cookie, uint32_t *chain,
 		uint64_t *checksum);
 
-/* Adds to what has come of the stream for the database at path, in a file beside it: at is where these bytes begin */
+/* Writes received bytes of the stream to a file beside the database at path, at the offset `at` */
 int worker_spool(const char *path, uint64_t at, struct slice bytes);
 /* Maps that file, of so many bytes, until worker_spool_end(), which removes it if it is used up */
 int worker_spool_map(const char *path, uint64_t len, struct slice *stream);
 void worker_spool_end(const char *path, struct slice stream, bool is_used_up);
 
-/* is_foreign, in these two: cotdb has not committed to the records, whatever the words are where it would note that.
- * Replaces all records by the stream's, in one transaction, which holds them in memory: */
+/* Replaces all records by the stream's, in one transaction, which holds them in memory. is_foreign, here and below:
+ * cotdb has not committed to the records, whatever their reserved words say. */
 int worker_replace(struct tdb_context *tdb, struct slice stream, bool is_foreign);
-/* Makes a new file of them, `to`, which is on disk then: */
+/* Builds the new file `to` from the stream, and syncs it */
 int worker_build(const char *to, int tdb_flags, struct slice stream, bool is_foreign);
 
 #endif

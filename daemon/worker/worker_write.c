@@ -20,7 +20,7 @@ static const char *successor_of(const char *path, char successor[SAVE_PATH_SIZE]
 	return successor;
 }
 
-/* The past is on disk before the content that has it, and so is the copy of the old one */
+/* The history and the saved file reach the disk before the new version does */
 static int write_prepare(const struct worker_write *w, struct slice stream)
 {
 	int rc = w->has_past ? worker_note(w->tdb, w->path, &w->past) : 0;
@@ -33,7 +33,7 @@ static int write_prepare(const struct worker_write *w, struct slice stream)
 
 /*
  * The successor, which is whole and on disk if rc is 0, takes the place of the damaged file. The log goes last: until
- * then a start finds the database damaged, and nobody has been told otherwise. If this process is killed in between,
+ * then a start finds the database damaged, and no success has been reported. If this process is killed in between,
  * the next one does the whole job again, and at worst saves one file too many.
  */
 static int successor_install(const struct worker_write *w, int rc)
@@ -102,7 +102,8 @@ int worker_write_commit(struct worker_write *w)
 
 /* ---- all records, from another node ---- */
 
-/* Leaves the new file under the name `built`. One that was made ahead did not know whether it is foreign. */
+/* Leaves the new file under the name `built`. A file that was built in advance may still have to be marked as
+ * foreign. */
 static int content_build(const struct worker_write *w, const char *built, struct slice stream,
 			 bool is_foreign)
 {
@@ -135,7 +136,7 @@ static int content_write(const struct worker_write *w, struct slice stream)
 		return rc;
 	if (w->tdb != NULL && !w->may_rename)
 		return worker_replace(w->tdb, stream, is_foreign);
-	/* Where the database's name is a link, that stays: an old copy behind it could come back */
+	/* If the database's name is a link, replace its target: an old copy there could come back */
 	path_with_suffix(w->path, BUILT_SUFFIX, built);
 	path_with_suffix(w->path, "", to);
 	rc = content_build(w, built, stream, is_foreign);
@@ -148,7 +149,7 @@ static int content_write(const struct worker_write *w, struct slice stream)
 	return successor_install(w, rc);
 }
 
-/* All of the stream, which ends with the job's bytes */
+/* Maps the whole stream, which ends with the job's bytes */
 static int stream_map(const struct worker_write *w, struct slice *stream)
 {
 	int rc = worker_spool(w->path, w->position, w->change.records);

@@ -6,25 +6,26 @@
 #include "daemon/files/history_file.h"
 #include "daemon/files/records.h"
 
-/* As ipc.h has it */
+/* A job's parameters, as described in ipc.h */
 struct worker_write {
 	const char *path;
 	struct tdb_context *tdb; /* NULL: the file is damaged. A new one is made beside it. */
 	int tdb_flags;
-	uint32_t new_chains; /* of that one */
+	uint32_t new_chains; /* of that new file */
 	struct core_change change;
 	bool keeps, has_past, may_log, may_rename, is_built, installs;
 	struct history_of past;
 	uint64_t position;
-	int (*kept)(void *arg); /* called when the copy is on disk */
+	int (*kept)(void *arg); /* called when the saved file is on disk */
 	void *arg;
 };
 
-/* 0 or -errno. After this process was killed in one of them, the next one can do it again, unless it had
- * only its answer left to give for a spooled stream. */
+/* 0 or -errno. If a worker is killed during one of these jobs, the next can repeat it, unless the job had a spooled
+ * stream and only its answer was missing. */
 int worker_write_check(struct worker_write *w);
 int worker_write_commit(struct worker_write *w);
-/* change.records is the end of a stream of all records (worker_transfer.h). build: does ahead of content what takes long. */
+/* change.records is the end of a stream of all records (worker_transfer.h). The first function does the slow part of
+ * the second in advance. */
 int worker_write_build(struct worker_write *w);
 int worker_write_content(struct worker_write *w);
 

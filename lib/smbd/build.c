@@ -21,7 +21,7 @@ bool smbd_winbindd_path(const char *program, char *path, size_t size)
 	return true;
 }
 
-/* Without the ctime, which a new label or link changes, too */
+/* Leaves out the ctime, which also changes with a new label or link */
 struct smbd_stamp smbd_stamp_of(const char *program, const char *directory)
 {
 	struct stat p = { 0 }, d = { 0 }, w = { 0 };

@@ -20,13 +20,13 @@ struct smbd_build {
 
 /* The agent takes winbindd from smbd's directory. False: that program's name has no directory. */
 bool smbd_winbindd_path(const char *program, char *path, size_t size);
-/* Changes when a package replaces the program. Unless the directory is "", a library in it counts too, and so does the
- * winbindd beside the program. */
+/* A stamp that changes when a package replaces the program. Unless the directory is "", a library in it counts too, and
+ * so does the winbindd beside the program. */
 struct smbd_stamp smbd_stamp_of(const char *program, const char *directory);
 bool smbd_build_is_replaced(const struct smbd_build *b, const char *program);
-/* Whether a version is noted there */
+/* Returns whether run_dir has a version */
 bool smbd_build_read(const char *run_dir, struct smbd_build *b);
-/* The file's descriptor, the caller's to close; or -errno */
+/* Returns the file's descriptor, which the caller closes, or -errno */
 int smbd_build_write(const char *path, const struct smbd_build *b);
 
 #endif

@@ -8,14 +8,14 @@
 
 #define SMBD_CLAIM_KEY "samba_version_string" /* with its NUL */
 
-/* What it lends is the record's */
+/* The members point into the record */
 struct smbd_claim {
 	const char *version; /* "": none was claimed yet */
 	struct slice holders;
 	struct slice exclusive; /* one more holder, unless its pid is 0 */
 };
 
-/* Who shares the lock, alive or not */
+/* A process that shares the lock; it may be dead */
 struct smbd_holder {
 	int32_t pid;
 	uint32_t pnn;
@@ -28,9 +28,9 @@ int smbd_claim_parse(struct slice record, struct smbd_claim *c);
 void smbd_claim_write(struct writer *w, const char *version);
 /* Whether that Samba is known to have this format */
 bool smbd_claim_is_known(const char *version);
-/* The next holder; false: there is none. holders: of the slice, read on by each call */
+/* Reads the next holder from a cursor over the claim's holders; false at the end */
 bool smbd_claim_next(struct cursor *holders, struct smbd_holder *h);
-/* The part of a version that tells all: Debian 13 has "4.22.4-Debian-4.22.4+dfsg-1~deb13u1", of which the
+/* The shortest part that identifies a version: Debian 13 has "4.22.4-Debian-4.22.4+dfsg-1~deb13u1", of which the
  * package's version is enough */
 const char *smbd_claim_brief(const char *version);
 

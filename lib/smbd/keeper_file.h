@@ -11,8 +11,8 @@
 /* What smb.conf says about where smbd listens */
 enum keeper_interfaces {
 	KEEPER_INTERFACES_ALL,
-	KEEPER_INTERFACES_FIXED,   /* at those of some interfaces, as they are at its start */
-	KEEPER_INTERFACES_DYNAMIC, /* it follows what comes and goes there (Samba 4.21) */
+	KEEPER_INTERFACES_FIXED,   /* at the addresses that some interfaces had at its start */
+	KEEPER_INTERFACES_DYNAMIC, /* it follows those interfaces' addresses (Samba 4.21) */
 	KEEPER_INTERFACES
 };
 extern const char *const keeper_interfaces_names[KEEPER_INTERFACES];
@@ -23,14 +23,14 @@ enum keeper_state {
 	KEEPER_STATE_ENDING,  /* words: why */
 	KEEPER_STATE_WAITING, /* it has ended with the daemon's engine, and waits for the next one */
 	KEEPER_STATE_ENDED,   /* by itself; words: why */
-	KEEPER_STATE_STOPPED, /* was asked to, and nothing is left */
+	KEEPER_STATE_STOPPED, /* on request, and no process is left */
 };
 
 enum keeper_daemon { KEEPER_SMBD, KEEPER_WINBINDD, KEEPER_DCERPCD, KEEPER_DAEMONS };
 extern const char *const keeper_daemon_names[KEEPER_DAEMONS];
 
-/* Who started smbd, alive or not: the keeper's number (0: not known) and start, and the sessions that
- * its daemons lead (0: none) */
+/* The keeper that started smbd, which may be dead: its pid (0: not known) and start time, and the sessions that its
+ * daemons lead (0: none) */
 struct keeper_id {
 	struct process keeper;
 	pid_t session[KEEPER_DAEMONS];
@@ -42,17 +42,17 @@ struct keeper_file {
 	enum keeper_state state;
 	unsigned int port;
 	enum keeper_interfaces interfaces;
-	bool is_older; /* written by a keeper of before SIGUSR1 had a meaning: it ends by that */
+	bool is_older; /* the keeper is too old to know SIGUSR1, which would kill it */
 	char address[64], lock_dir[PATH_MAX], words[256];
 };
 
-/* name: of the resource. 0 or -errno; that there is no file is no error */
+/* name: the resource's. 0 or -errno; a missing file is not an error */
 int keeper_file_read(const char *run_dir, const char *name, struct keeper_file *f);
 /* Takes the lock: the file descriptor, or -errno (-EBUSY: another keeper has it) */
 int keeper_file_lock(const char *run_dir, const char *name);
 /* As run_file_restore(), for the descriptor of keeper_file_lock() */
 int keeper_file_restore(int *fd, const char *run_dir, const char *name);
-/* All but f->keeper and f->is_older. 0 or -errno */
+/* Writes all but f->keeper and f->is_older. 0 or -errno */
 int keeper_file_write(int fd, const struct keeper_file *f);
 
 #endif

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * listen.c: /proc/net lists the sockets with their inodes, /proc/PID/fd has the inodes that a process
- * holds (proc(5), proc_pid_fd(5)). This needs no module of the kernel, as netlink's sock_diag does.
+ * holds (proc(5), proc_pid_fd(5)). Unlike netlink's sock_diag, this needs no kernel module.
  */
 #include "config.h"
 #include "listen.h"
@@ -22,7 +22,7 @@
 
 #define STATE_LISTEN   0x0AU	/* TCP_LISTEN */
 #define UNIX_ACCEPTS   0x10000U /* __SO_ACCEPTCON */
-#define MAX_WAYS_LOCAL 16U	/* addresses of this node that are looked at for a wildcard */
+#define MAX_WAYS_LOCAL 16U	/* local addresses that are tried for a wildcard */
 #define MAX_UNIX       64U	/* Unix sockets with the same end of their path */
 
 void listen_free(struct listen_list *l)
@@ -71,7 +71,7 @@ static bool parse_address(const char *hex, unsigned int port, union listen_addre
 	return true;
 }
 
-/* The kernel lists those that listen before all others (tcp_seq_start()), so that a server's many
+/* The kernel lists listening sockets before all others (tcp_seq_start()), so that a server's many
  * connections are not read. Without IPv6 there is no tcp6. */
 static int read_table(const char *path, struct listen_list *l)
 {
@@ -101,7 +101,7 @@ static int read_table(const char *path, struct listen_list *l)
 	return error;
 }
 
-/* Calls with the inode of each socket that a process has, until one is enough; whether one was */
+/* Calls visit() with the inode of each socket of a process, until it returns true; returns whether it did */
 static bool each_socket(pid_t pid, bool (*visit)(uint64_t inode, void *context), void *context)
 {
 	char path[64], to[64];
@@ -125,8 +125,8 @@ static bool each_socket(pid_t pid, bool (*visit)(uint64_t inode, void *context),
 	return is_enough;
 }
 
-/* The same for the process that leads a session. Where that has none of what is looked for, it may be
- * a script around the server: then for the others of the session */
+/* The same for a session's leader. If nothing is found there, the leader may be a wrapper script, so the session's
+ * other processes are searched. */
 static bool each_socket_of_server(pid_t server, bool (*visit)(uint64_t inode, void *context),
 				  void *context, const bool *has_found)
 {
@@ -234,7 +234,7 @@ static bool is_link_local(const union listen_address *a)
 	return a->any.sa_family == AF_INET6 && IN6_IS_ADDR_LINKLOCAL(&a->v6.sin6_addr);
 }
 
-/* Without the ports, and the interfaces of link-local ones, which the kernel does not list */
+/* Ignores ports, and the interfaces of link-local addresses, which the kernel does not list */
 bool listen_is_same(const union listen_address *a, const union listen_address *b)
 {
 	if (a->any.sa_family != b->any.sa_family)
@@ -243,7 +243,7 @@ bool listen_is_same(const union listen_address *a, const union listen_address *b
 					    : a->v4.sin_addr.s_addr == b->v4.sin_addr.s_addr;
 }
 
-/* This node's addresses that are the same as that one, or with a wildcard all of its family */
+/* Finds this node's addresses that equal `like`; for a wildcard, all of its family */
 static size_t local_find(const union listen_address *like, union listen_address *found, size_t max)
 {
 	struct ifaddrs *all = NULL;
@@ -284,7 +284,7 @@ void listen_address_text(const union listen_address *a, char *text, size_t size)
 	(void)snprintf(text, size, "%s port %u", address, listen_port(a));
 }
 
-/* The lower the surer; IPv4 first, for that is what most clients take */
+/* A lower rank is more likely to work. IPv4 comes first, because most clients use it. */
 static int rank(const union listen_address *a, unsigned int port)
 {
 	int is_other_port = port != 0 && listen_port(a) != port;
@@ -293,7 +293,7 @@ static int rank(const union listen_address *a, unsigned int port)
 	return is_other_port * 8 + kind * 2 + (a->any.sa_family == AF_INET6);
 }
 
-/* In the order of their rank, those of one rank as they came */
+/* Inserts an address by its rank, after those of the same rank */
 static size_t way_add(union listen_address *ways, size_t n, size_t max,
 		      const union listen_address *a, unsigned int port)
 {
@@ -310,8 +310,8 @@ static size_t way_add(union listen_address *ways, size_t n, size_t max,
 	return n + 1;
 }
 
-/* Those that are addresses of this node, or those that are not: smbd may listen for one that is on another
- * node now (ip_nonlocal_bind), and many of these must not take the room of one where it can be asked */
+/* Lists either the server's addresses that this node has, or the rest. smbd may listen at addresses that are on
+ * other nodes now (ip_nonlocal_bind), and these must not crowd out one at which it can be reached. */
 static size_t ways_of(const struct listen_list *l, unsigned int port, bool is_here,
 		      union listen_address *ways, size_t max)
 {
@@ -329,7 +329,7 @@ static size_t ways_of(const struct listen_list *l, unsigned int port, bool is_he
 				n = way_add(ways, n, max, at, port);
 			continue;
 		}
-		/* a link-local one is told with its interface there */
+		/* local_find() adds the interface to a link-local address */
 		locals = is_here ? local_find(at, local, MAX_WAYS_LOCAL) : 0;
 		for (size_t k = 0; k < locals; k++)
 			n = way_add(ways, n, max, &local[k], port);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * listen.h: where a server listens, as the kernel knows it. Its configuration does not tell: smbd
- * makes addresses of interfaces, networks and patterns, leaves out what another node has, and goes
- * on when one of them cannot be had.
+ * listen.h: where a server listens, as the kernel knows it. Its configuration does not show that: smbd derives
+ * addresses from interfaces, networks and patterns, leaves out what another node has, and goes on when one of them
+ * cannot be bound.
  */
 #ifndef COTDB_AGENT_LISTEN_H
 #define COTDB_AGENT_LISTEN_H
@@ -32,16 +32,16 @@ struct listen_list {
 	size_t n, size;
 };
 
-/* All TCP sockets of this network namespace that listen, those of the server marked. server: the
+/* Lists the listening TCP sockets of this network namespace, and marks the server's. server: the
  * process that leads its session; 0: none. 0 or -errno; *l is emptied first */
 int listen_read(pid_t server, struct listen_list *l);
 void listen_free(struct listen_list *l);
 
-/* An address in numbers; whether it is one. port: 1 to 65535 */
+/* Parses a numeric address; returns whether it is valid. port: 1 to 65535 */
 bool listen_parse(const char *text, unsigned int port, union listen_address *a);
 socklen_t listen_address_size(const union listen_address *a);
 unsigned int listen_port(const union listen_address *a);
-/* For all addresses of its family: 0.0.0.0 or :: */
+/* Whether it is 0.0.0.0 or :: */
 bool listen_is_wildcard(const union listen_address *a);
 bool listen_is_same(const union listen_address *a, const union listen_address *b);
 /* Whether it is an address of this node */
@@ -50,13 +50,13 @@ bool listen_is_local(const union listen_address *a);
 #define LISTEN_TEXT 80 /* bytes */
 void listen_address_text(const union listen_address *a, char *text, size_t size);
 
-/* Addresses of this node at which the server takes connections, the surest first: loopback, then the
+/* Addresses of this node at which the server takes connections, the most reliable first: loopback, then the
  * others, link-local last. Without any, those of other nodes for which it listens. port: preferred;
- * 0: none is. How many, at most max */
+ * 0: none is. Returns how many, at most max */
 size_t listen_ways(const struct listen_list *l, unsigned int port, union listen_address *ways,
 		   size_t max);
 
-/* "NAME (process PID)" of who has that socket, or "another program" */
+/* Names the socket's owner: "NAME (process PID)", or "another program" */
 void listen_holder(uint64_t inode, char *text, size_t size);
 
 /* Whether a server listens on a Unix socket whose path ends like this; *at: that socket */

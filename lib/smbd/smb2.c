@@ -76,7 +76,7 @@ static enum smb_probe_result socket_connect(int fd, const struct sockaddr *to, s
 	return *error == 0 ? SMB_PROBE_ANSWERS : SMB_PROBE_UNREACHABLE;
 }
 
-/* Exactly len bytes */
+/* Reads exactly len bytes */
 static enum smb_probe_result socket_receive(int fd, uint8_t *p, size_t len, uint64_t deadline_ms)
 {
 	while (len > 0) {

@@ -44,7 +44,7 @@ static void utf16_write(struct writer *w, const char *ascii)
 		writer_le16(w, (uint8_t)*ascii);
 }
 
-/* Up to the type of the NTLM message, which smbd also accepts without SPNEGO around it */
+/* Writes the request up to the type of the NTLM message, which smbd also accepts without SPNEGO around it */
 static void session_setup_write(struct writer *w, uint32_t type, uint16_t token_bytes)
 {
 	writer_le16(w, SESSION_SETUP_SIZE + 1);

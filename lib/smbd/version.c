@@ -38,7 +38,7 @@ struct fetched_claim {
 	struct smbd_claim claim;
 };
 
-/* The next request may take what is left of the time */
+/* Limits the next request to the remaining time */
 static void limit(struct asking *a)
 {
 	uint64_t now = monotonic_ms();
@@ -46,8 +46,8 @@ static void limit(struct asking *a)
 	cotdb_set_timeout(a->h, now < a->deadline_ms ? (int)(a->deadline_ms - now) : 0);
 }
 
-/* The claim as it is now. Asked of the daemon, whose answer takes no longer than it may: in this node's file
- * somebody might have the record locked. */
+/* Fetches the current claim through the daemon, which has a timeout. Reading this node's file could block on a
+ * locked record. */
 static int claim_read(struct asking *a, struct fetched_claim *l)
 {
 	struct cotdb_reply reply;
@@ -99,8 +99,8 @@ static bool has_holder(const struct smbd_claim *c, uint64_t unique_id)
 	return false;
 }
 
-/* How many smbds of another version share the lock on other nodes and live, and did so before (NULL: or not);
- * pnn: the node of one of them. Or -errno */
+/* Counts the live smbds of another version that share the lock on other nodes, and are also in `before` unless that
+ * is NULL. Sets *pnn to the node of one of them. Returns the count, or -errno */
 static int others_count(struct asking *a, const char *own, const struct smbd_claim *before,
 			struct fetched_claim *l, uint32_t *pnn)
 {
@@ -191,7 +191,8 @@ int smbd_version_differs(const char *socket, const char *own, char *text, size_t
 	return rc;
 }
 
-/* 0 if all have ended, -EBUSY if one lives, or another -errno. One on a silent node lives until that is fenced. */
+/* 0 if all holders have ended, -EBUSY if one lives, or another -errno. One on a silent node lives until that is
+ * fenced. */
 static int holders_check(struct asking *a, struct slice holders)
 {
 	struct cursor in = cursor_of(holders.p, holders.len);
@@ -267,7 +268,7 @@ bool smbd_version_refused(const char *log)
 	if (fd < 0)
 		return false;
 	if (lseek(fd, -(off_t)(sizeof(tail) - 1), SEEK_END) < 0)
-		(void)lseek(fd, 0, SEEK_SET); /* it is shorter */
+		(void)lseek(fd, 0, SEEK_SET); /* the file is shorter */
 	n = read(fd, tail, sizeof(tail) - 1);
 	(void)close(fd);
 	tail[n > 0 ? n : 0] = '\0';

@@ -15,8 +15,8 @@
 #define SMBD_VERSION_WAIT_S 60
 #define SMBD_VERSION_TEXT   512 /* bytes */
 
-/* own: what `smbd -V` prints behind the word Version; socket: the daemon's, NULL for the default one.
- * 1: they do, and text tells both versions and where: "4.17.12 on fs1, 4.22.4 here"; 0: none does;
+/* own: what `smbd -V` prints after the word Version; socket: the daemon's, NULL for the default one.
+ * 1: another version runs, and text names both versions and their nodes: "4.17.12 on fs1, 4.22.4 here"; 0: none does;
  * -errno: not known, as where Samba has changed the record's format. Takes some seconds at most. */
 int smbd_version_differs(const char *socket, const char *own, char *text, size_t size);
 
@@ -32,7 +32,7 @@ int smbd_version_differs(const char *socket, const char *own, char *text, size_t
  */
 int smbd_version_prepare(const char *socket, const char *own);
 
-/* Whether the smbd that was started last has ended because of that, as it has logged; log: its file */
+/* Whether the log file shows that the last smbd has exited because of another version */
 bool smbd_version_refused(const char *log);
 
 #endif

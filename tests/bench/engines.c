@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * engines.c: see engines.h. An engine's main() comes back only at its end, so each one's loop
+ * engines.c: see engines.h. An engine's main() returns only at its end, so each one's loop
  * starts the next engine, and the last one's does the work. corosync is a list of messages here
- * that all engines are given in one order, and the supervisor says what it says when all is well.
+ * that all engines are given in one order, and the supervisor always reports that all is well.
  */
 #include "engines.h"
 

@@ -11,7 +11,7 @@
 
 enum { ENGINES = 3 };
 
-/* Starts them in that folder, calls work() when all are active and their first sweep is over, and
+/* Starts them in that directory, calls work() when all are active and their first sweep is over, and
  * ends them. 0, or 1 with the reason on standard error */
 int engines_run(const char *directory, void (*work)(void));
 struct engine *engines_get(size_t i);

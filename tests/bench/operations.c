@@ -4,7 +4,7 @@
  * is measured here: test-instructions runs this under callgrind, which knows by the functions on
  * the stack what is done (count_...) and by whom (node1, node2, node3).
  *
- *   operations FOLDER      an empty one
+ *   operations DIRECTORY      an empty one
  *
  * node1's client asks; node2 is the lmaster of what it asks for (new_here: node1 is), and gets its
  * messages; node3 has the record.

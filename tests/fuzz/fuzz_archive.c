@@ -2,7 +2,7 @@
 /*
  * fuzz_archive.c: libFuzzer's entry for the file of `cotdb db backup` (tools/cotdb/db/archive.c). The input is tried as
  * such a file; and as a database inside a good one, because no mutation gets past a checksum. Built and run by
- * tests/fuzz/run; with FUZZ_SEEDS=FOLDER writes a good one of each kind there.
+ * tests/fuzz/run; with FUZZ_SEEDS=DIRECTORY writes a good one of each kind there.
  */
 #include <fcntl.h>
 #include <stdio.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * fuzz_connections.c: libFuzzer's entry for what nodes send each other of clients' connections (conn_share.c). A node
- * that has heard anything tells a third one of it, which then knows as many. Run by tests/fuzz/run.
+ * that has received any input passes it on to a third, which must then know as many connections. Run by tests/fuzz/run.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * fuzz_journal.c: libFuzzer's entry for the file of events (daemon/common/journal.c). The input is that file, but with
- * this boot's number and a good checksum in each slot. Run by tests/fuzz/run; with FUZZ_SEEDS=FOLDER writes a
+ * this boot's number and a good checksum in each slot. Run by tests/fuzz/run; with FUZZ_SEEDS=DIRECTORY writes a
  * good file there.
  */
 #include <fcntl.h>

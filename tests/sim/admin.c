@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * admin.c: what an admin makes of Pacemaker's fencing.
+ * admin.c: how an admin configures Pacemaker's fencing.
  *
  * In a third of the seeds it is forbidden now and then, for all nodes or for one (lib/veto.def), and Pacemaker is stopped
  * under daemons that go on. An engine that knows of it must not ask for a fencing.
@@ -8,7 +8,7 @@
  * In a third, the device ends no process: it cuts the node off from the storage. The others may take over what that engine
  * has. Later the node is reset, or Pacemaker takes it back as it is; then no engine may run that another knows as fenced.
  *
- * Its own generator, so that the story of a seed without that stays as it is.
+ * It has its own random generator, so that seeds without it run as before.
  */
 #include <string.h>
 #include "sim.h"

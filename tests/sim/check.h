@@ -11,7 +11,7 @@
  *   R8  a record that the daemon deleted was empty, and does not come back with an older content
  *   I8  while a client holds a record to write it, no file that counts has a copy that can be read;
  *       a copy that is read is as the owner has the record
- *   I4  no view becomes active without quorum, and who is told that it is lost freezes
+ *   I4  no view becomes active without quorum, and a node that learns of its loss freezes
  *   I5  no view becomes active without an incarnation that was active and whose file counts
  * I6, of persistent databases, is checked in commit.c; what was pushed, in push.c; R12, in void.c.
  */

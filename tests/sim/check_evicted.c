@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * check_evicted.c: who is evicted by agreement had a link that was blocked, and was the only one of its
+ * check_evicted.c: a node that is evicted by agreement had a link that was blocked, and was the only one of its
  * generation. Where one node can exchange data with no other, it is that one.
  */
 #include "daemon/core/membership/membership.h" /* what was acknowledged */

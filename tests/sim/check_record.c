@@ -28,7 +28,7 @@ static void check_content_of_empty(struct sim *s, struct vengine *e, uint32_t db
 		check_voided(s, e, db, key, old);
 		n = 0;
 	}
-	if (s->loser[db][key].engine == e) /* it begins anew */
+	if (s->loser[db][key].engine == e) /* it begins again */
 		n = 0;
 	for (uint32_t i = 0; i < 16 && i < n; i++) {
 		const struct vgiven *g = &s->given[db][key][(n - 1 - i) % 16];

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* check_whole.c: what the cluster has to come to when the faults are over */
+/* check_whole.c: the state that the cluster has to reach when the faults are over */
 #include <string.h>
 #include "daemon/core/records/record.h" /* what is known to have ended, and traces */
 #include "scenario.h"

@@ -3,8 +3,8 @@
  * disk.c: disks of nodes that are off. In a quarter of the seeds one is new now and then, or is put back to a
  * snapshot; or its database is damaged, altered, taken from a backup, or replaced by that of another daemon.
  *
- * Checked in every run: what a client was told is stored is served or kept aside on some node, for ever, unless this
- * file has taken the last disk that had it. No content takes the place of one that has all that it has, and more.
+ * Checked in every run: every acknowledged commit is served or in a saved file on some node, for ever, unless this
+ * file has taken the last disk that had it. No version replaces one that has all that it has, and more.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * engine_input.c: what an engine is told, in order each: messages, members and rings of its CPG group,
+ * engine_input.c: an engine's inputs, each kind in order: messages, members and rings of its CPG group,
  * quorum, and news of the supervisor and of the helper that talks to Pacemaker. An engine that stands
- * still is told nothing; it waits until vengine_resumed().
+ * still receives nothing until vengine_resumed().
  */
 #include <stdlib.h>
 #include "sim.h"

@@ -1,7 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/*
- * event.h: what a virtual world is made of: time, chance, bytes on their way, and what is told of it
- */
+/* event.h: the basics of the simulation: time, random numbers, bytes in transit, and the trace */
 #ifndef COTDB_SIM_EVENT_H
 #define COTDB_SIM_EVENT_H
 

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* fault.h: what goes wrong, and its end */
+/* fault.h: the injected faults, and their repair */
 #ifndef COTDB_SIM_FAULT_H
 #define COTDB_SIM_FAULT_H
 
@@ -49,7 +49,7 @@ void vdrain_ended(void *world, enum core_drain_end how);
 
 void vrecover_begin(struct sim *s);
 
-/* ---- space.c: nodes that are short of room ---------------------------------------------------- */
+/* ---- space.c: nodes that are short of free space --------------------------------------------- */
 
 void vroom_begin(struct sim *s);
 

@@ -1,14 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * lost.c: clients that find no room. In a fifth of the seeds the record that a client stores is now
- * and then gone instead: libtdb has deleted it, and has no place for the new one (R9,
+ * lost.c: clients that run out of space. In a fifth of the seeds the record that a client stores is now
+ * and then gone instead: libtdb has deleted it, and has no space for the new one (R9,
  * daemon/core/records/lost.c).
  *
  * As long as the generation lasts it must not come back, unless a member is in doubt: its owner's engine has to end.
  * In a later one, or when it was lost before its owner had reported it, the newest copy of the others may come back,
  * or nothing: what was known of it is taken back to that.
  *
- * Its own generator, so that the story of a seed without that stays as it is.
+ * It has its own random generator, so that seeds without it run as before.
  */
 #include <string.h>
 #include "daemon/core/records/record.h"

@@ -52,7 +52,7 @@ struct vnode {
 	uint64_t stalled_us; /* when the node or its engine stood still last, 0: never */
 	bool is_local_lock;  /* its recovery lock is a local file */
 	bool is_lock_hung;
-	bool is_lock_broken; /* its file system is unmounted: every request fails */
+	bool is_lock_broken; /* its filesystem is unmounted: every request fails */
 	enum vlock_server lock_server;
 	bool is_slow;
 	bool is_unclean;     /* Pacemaker means to fence it */
@@ -87,7 +87,7 @@ void vlock_ask(struct vengine *e, enum vlock_request what);
 void vlock_engine_gone(struct sim *s, struct vengine *e);
 void vlock_lose(struct vengine *e); /* its helper ends, and is started again; e may be NULL */
 enum vlock_server vlock_draw_outage(struct sim *s);
-void vlock_move(struct sim *s); /* the file system takes the lock from a node it has lost */
+void vlock_move(struct sim *s); /* the filesystem takes the lock from a node it has lost */
 
 /* ---- floors.c: tables of floors, and losses that are accepted -------------------------------- */
 

@@ -3,7 +3,7 @@
  * recover.c: an admin has the cluster begin new generations (`ctdb recover`, `cotdb reclock test`), in a third of the
  * seeds: on any node, now and then several times at once. Nothing else may come of that.
  *
- * Its own generator, so that the story of a seed without that stays as it is.
+ * It has its own random generator, so that seeds without it run as before.
  */
 #include "sim.h"
 

@@ -31,7 +31,7 @@ struct vtable {
 	size_t len;
 	uint8_t bytes[192];
 };
-/* What else is on a node's disk: the file's past, and copies that were kept aside */
+/* What else is on a node's disk: the file's past, and copies that were saved */
 struct vpdisk {
 	struct history_note note;
 	struct vtable floors, members, witness; /* the last: of its local lock */
@@ -92,7 +92,7 @@ void vdisk_check_tables(struct sim *s);
 void vdisk_told(struct sim *s, uint32_t commit);
 /* What it serves is not older than what it was about to fetch */
 void check_awaited(struct sim *s, const struct vengine *e);
-/* The node's file was another one until now, which is kept aside or not */
+/* The node's file was another one until now, which is saved or not */
 void check_replaced(struct sim *s, const struct vnode *n, const struct vpfile *old);
 /* What clients were told is stored is on some disk */
 void check_stored(struct sim *s);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * scenario_lasting.c: what goes wrong alone and for long, in some runs, when all other faults are over:
+ * scenario_lasting.c: single faults that last long, in some runs, when all other faults are over:
  * links that are cut, a lock that stays with a dead node or is broken, a node that has a lock file of its own
  */
 #include "scenario.h"
@@ -92,7 +92,7 @@ void sim_hurry(struct sim *s)
 		s->cpg_us = most_us;
 }
 
-/* The leader dies, is fenced and comes back, and the file system keeps its lock all the time: the
+/* The leader dies, is fenced and comes back, and the filesystem keeps its lock all the time: the
  * others go on, stay active when it is back, and let it in when the lock is free. */
 static void sim_outlast_lock(struct sim *s)
 {
@@ -206,7 +206,7 @@ void sim_stop_daemons(struct sim *s, uint32_t nodes)
 		sim_fail(s, "liveness", "daemons do not stop");
 }
 
-/* All daemons are stopped, the shared file system is not mounted on one node, and all start again:
+/* All daemons are stopped, the shared filesystem is not mounted on one node, and all start again:
  * that one is kept out, though it may start first and lead. It may stay if it has committed
  * something alone. */
 static void sim_start_with_odd(struct sim *s)
@@ -238,7 +238,7 @@ static void sim_start_with_odd(struct sim *s)
 	}
 }
 
-/* The shared file system is on one node only, which serves. All others start without it: that many
+/* The shared filesystem is on one node only, which serves. All others start without it: that many
  * of them get the lock is no reason for this one to go, because each sees a file of its own. */
 static void sim_start_unmounted(struct sim *s)
 {

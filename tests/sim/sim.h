@@ -54,7 +54,7 @@
  * fault.h: what goes wrong
  *   fault.c             faults, and their end
  *   admin.c             fencing that is forbidden, or ends no process
- *   space.c              nodes that are short of room
+ *   space.c             nodes that are short of free space
  *   drain.c             stops one after the other, and nodes that are drained by hand
  * check.h: the invariants
  *   check_record.c      of records

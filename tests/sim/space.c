@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * space.c: nodes that are short of room, in the seeds of lost.c. Some become so, or all at once, and
+ * space.c: nodes that are short of free space, in the seeds of lost.c. Some become so, or all at once, and
  * leave if they can (core_can_leave()); but never all.
  */
 #include "sim.h"

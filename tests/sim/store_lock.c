@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * store_lock.c: who has the lock of a hash chain. Who wants a busy one waits: a client, a worker for
+ * store_lock.c: the locks of hash chains. These wait for a busy one: a client, a worker for
  * the core (core_key_unlocked() follows, with the lock held by the worker), a worker that freezes
- * (store_freeze.c), or the routine that retires the file (store_retire.c). Who comes next is drawn.
+ * (store_freeze.c), or the routine that retires the file (store_retire.c). The next holder is chosen at random.
  * While a file is frozen, the core gets no lock either: a worker has them all.
  */
 #include <errno.h>

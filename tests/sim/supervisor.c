@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * supervisor.c: a node's supervisor: a struct supervise and a struct past, whose wishes become events.
- * Supervisors are a process group of their own; each tells its engine who is in it and what they
+ * supervisor.c: a node's supervisor: a struct supervise and a struct past, whose requests become events.
+ * Supervisors are a process group of their own; each reports to its engine who is in it and what they
  * announce.
  */
 #include <stdlib.h>

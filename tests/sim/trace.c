@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* trace.c: what is told of a run: each step, and what was violated */
+/* trace.c: the trace of a run: each step, and each violated invariant */
 #include <stdarg.h>
 #include <stdio.h>
 #include "sim.h"

@@ -3,7 +3,7 @@
  * version.c: the family tree of all versions that the persistent database has had, kept apart from the core's own
  * histories, and the check against needless waits that follows from it.
  *
- * The cluster cannot know whether a client was told of a commit that only a lost node has. So every version counts
+ * The cluster cannot know whether a commit that only a lost node has was acknowledged. So every version counts
  * until a floor has risen to a later one. A replica that descends from all that count has every commit.
  */
 #include <stdlib.h>

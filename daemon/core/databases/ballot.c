@@ -3,10 +3,10 @@
  * ballot.c: a question about a volatile database, on which all members vote: may it be closed (detach.c), is it
  * frozen (wipe.c)? There is one question at a time about each.
  *
- * Question and votes go over CPG, so every member counts the same votes in the same order. With the
- * last yes of those that are active each knows, at the same place among all messages, that all agree. A single no ends
- * it; so does a change of the view. A vote names the question by its asker's number of it: the answer to one that has
- * ended may come when the next is asked.
+ * Question and votes go over CPG, so every member counts the same votes in the same order. At the last active member's
+ * yes, each knows, at the same point in the order of messages, that all agree. A single no ends it; so does a change of
+ * the view. A vote names the question by the asker's number for it, because a late vote may arrive during the next
+ * question.
  */
 #include <errno.h>
 #include "db.h"
@@ -17,9 +17,9 @@ bool ballot_may_begin(const struct core *c)
 	       !c->is_recovering;
 }
 
-/* The generation in which this view goes on: all in its plan have accepted. The same at every member,
- * also at one that is kept out: it has no clients (a member that was active once is in the plan, or
- * evicted) and no vote, but counts the others' votes, and does what they agree on. 0: not yet */
+/* The view's generation, once all members of its plan have accepted; 0 before that. It is the same on every member,
+ * even one that is kept out. Such a member has no clients (one that was ever active is in the plan, or evicted) and
+ * no vote, but counts the others' votes and follows their decision. */
 static uint32_t ballot_generation(const struct core *c, size_t *planned_n)
 {
 	const struct view *v = c->view;

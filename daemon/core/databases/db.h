@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* db.h: a database, its file's content, and what members decide about it */
+/* db.h: a database, its file's version, and what members decide about it */
 #ifndef COTDB_CORE_DB_H
 #define COTDB_CORE_DB_H
 
@@ -10,7 +10,7 @@
 struct ballot {
 	bool is_open;
 	struct pnn asker;
-	uint64_t number;       /* the asker's, of this question */
+	uint64_t number;       /* the asker's number for this question */
 	struct node_set votes; /* who has said yes */
 };
 /* A question, or a member's vote on it, as it was delivered */
@@ -19,8 +19,8 @@ struct question {
 	uint32_t generation, db_id;
 	struct pnn asker;
 	uint64_t number;
-	bool is_yes;		  /* a vote's */
-	char why[CORE_NAME_SIZE]; /* ... if it is a no */
+	bool is_yes;		  /* only in a vote */
+	char why[CORE_NAME_SIZE]; /* the reason for a no */
 };
 
 /* ---- wipe.c: it is about to lose all of its records on all nodes ---- */
@@ -36,7 +36,7 @@ enum wipe_state {
 struct wipe {
 	struct fsm fsm; /* enum wipe_state */
 	struct ballot ballot;
-	uint64_t until_ms; /* freezing: this node says no then */
+	uint64_t until_ms; /* while freezing: when this node gives up and votes no */
 };
 
 struct db {
@@ -45,22 +45,21 @@ struct db {
 	struct replica *replica; /* of replicas/ */
 	struct ballot detach;	 /* is it to be closed on all nodes? */
 	struct wipe wipe;
-	bool
-	    is_wipe_untold; /* it is wiped here, and whoever asked this node for it waits for the others */
-	uint32_t wiped_generation; /* records with an rsn of before do not count */
+	bool is_wipe_untold; /* wiped on this node, whose client still waits for the other nodes */
+	uint32_t wiped_generation; /* records with an rsn from an earlier generation do not count */
 	bool is_swept;		   /* by this node, in this generation */
 	bool may_copy;		   /* a call of this node has had core_call.may_copy */
 	struct core_db_count count;
 	struct core_db_times times;
 	struct hot_table *hot;	    /* of records/; NULL: no record has arrived yet */
-	const struct db_told *told; /* what counts of it; inside db_settle() only */
+	const struct db_told *told; /* the report that counts; only inside db_settle() */
 	struct pnn teller;
 };
 
 struct databases {
 	struct db *db[CORE_MAX_DBS];
 	size_t n;
-	uint32_t detached_id, detached_generation; /* the last that was, and in which */
+	uint32_t detached_id, detached_generation; /* the last detached database, and when */
 	uint64_t detach_number, wipe_number;	   /* of this node's questions */
 };
 
@@ -76,14 +75,14 @@ void db_free(struct db *db);
 struct db *db_get(const struct core *c, uint32_t db_id);
 size_t db_index(const struct core *c, const struct db *db);	/* in c->databases->db */
 int db_learn(struct core *c, const char *name, uint32_t flags); /* from STATE or ATTACH */
-/* Why the engine ends, which could not store something (-errno): for want of room it comes back when
- * there is some, else at once, but not for ever */
+/* The reason with which the engine exits after a failed write (-errno). If space was short, it restarts when there
+ * is some again; otherwise at once, a limited number of times. */
 enum reason store_reason(int rc);
 void db_missing(struct core *c,
-		int rc); /* one that the cluster has cannot be opened here: retires */
-/* Every member has told its STATE: learns their databases, and finds who has another one under the
- * same name (struct member, has_other_db). False: not with what they have told, or not on this
- * node, which retires; the view begins anew. */
+		int rc); /* a database of the cluster cannot be opened here, so this node retires */
+/* Once every member's STATE is in: learns their databases, and finds members that have a different one under the
+ * same name (struct member, has_other_db). False: their reports do not allow that, or it fails on this node, which
+ * retires; the view begins again. */
 bool db_settle(struct core *c);
 /* Flags and name, as ATTACH and STATE have them: 0 or -EBADMSG */
 int db_told_read(struct cursor *s, struct db_told *db);
@@ -91,7 +90,7 @@ int db_attach_in(struct core *c, struct member *from, uint8_t type, struct curso
 
 /* ballot.c */
 bool ballot_may_begin(const struct core *c); /* while the view is as it is */
-/* A question was delivered, and is open in *b now: 0; -EAGAIN: the view changes; -ENOENT; -EALREADY: there is
+/* Opens a delivered question in *b: 0; -EAGAIN: the view changes; -ENOENT; -EALREADY: there is
  * another one, or the database has none of these */
 int ballot_begin(struct core *c, const struct question *q, struct ballot *b);
 enum ballot_result { BALLOT_GOES_ON, BALLOT_NO, BALLOT_YES };
@@ -105,10 +104,10 @@ int ballot_in(struct core *c, struct member *from, uint8_t type, struct cursor *
 /* detach.c */
 void detach_asked(struct core *c, const struct question *q);
 void detach_voted(struct core *c, const struct question *vote);
-/* An attach of it is delivered */
+/* An ATTACH of the database was delivered */
 void detach_attach_in(struct core *c, struct db *db, struct pnn from);
 void detach_forget(struct core *c); /* the view has changed */
-/* About a database that was detached in the packet's generation: what it says is over */
+/* Whether the packet is obsolete, because its database was detached in the packet's generation */
 bool detach_is_past(const struct core *c, const struct packet *p);
 
 /* wipe.c */

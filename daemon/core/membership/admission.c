@@ -6,18 +6,17 @@
  * lock still (reclock.c), else the refusals prove nothing. A joiner that was admitted once does not try
  * again.
  *
- * Which side is right when a joiner gets the lock? The larger one: a leader steps aside when more
- * joiners that got it share one other file than nodes share its own, and is kept out by the next
- * one. No node may lead alone before others had the time to come, for the first node to start may
- * be the one whose file system is not mounted. If it is active already it has to go, unless
- * something was committed that only these nodes have. Whether they share a file is seen from its
- * inode number, which a cluster file system gives it on all nodes; where none is mounted each node
- * has a file of its own, and the one that serves is to stay.
+ * Which side is right when a joiner gets the lock? The larger one: a leader yields when the joiners that share one
+ * other file outnumber the nodes that share its own, and is kept out by the next one. No node may lead alone before
+ * others had the time to come, for the first node to start may be the one whose filesystem is not mounted. If it is
+ * active already it has to go, unless something was committed that only these nodes have. Whether they share a file is
+ * seen from its inode number, which a cluster filesystem gives it on all nodes; where none is mounted each node has a
+ * file of its own, and the one that serves is to stay.
  */
 #include <stdio.h>
 #include "membership.h"
 
-#define COMPANY_MS 1000 /* that other nodes have to come in a cold start */
+#define COMPANY_MS 1000 /* how long a cold start waits for other nodes */
 
 size_t admission_joiners(const struct core *c)
 {
@@ -36,7 +35,7 @@ static void admission_ask(struct core *c)
 }
 
 /* A mutex helper has no shared locks, so a joiner may have been refused by one that got the lock in the same moment.
- * Those that were refused try again, without the others, until a round finds no more. Whether any has to. */
+ * Those that were refused try again, without the others, until a round finds no more. Returns whether any has to. */
 static bool admission_ask_again(struct core *c)
 {
 	struct view *v = c->view;
@@ -56,7 +55,7 @@ static bool admission_ask_again(struct core *c)
 	return again > 0;
 }
 
-/* Every joiner but ourselves has answered, or is late and stays out */
+/* Whether every other joiner has answered, or is late and stays out */
 bool admission_is_over(struct core *c)
 {
 	struct view *v = c->view;
@@ -88,7 +87,7 @@ bool admission_is_over(struct core *c)
 	return missing == 0 && !admission_ask_again(c);
 }
 
-/* A cold start in which nodes of the ring are not here yet */
+/* Whether this is a cold start that still waits for nodes of the ring */
 bool admission_is_early(const struct core *c)
 {
 	if (!view_member(c, c->self)->is_joiner ||
@@ -101,9 +100,9 @@ bool admission_is_early(const struct core *c)
 	return false;
 }
 
-/* May it lead, with another file than this leader's? Where no node is active yet it may find out.
- * An active leader would stop for it, and needs a proof: with the same file the locks may be local
- * on all nodes. */
+/* Whether the member sees another lock file than this leader, and may lead. While no node is active, it may simply
+ * try. An active leader would have to stop, and so needs proof: if the file is the same, locks may be local on all
+ * nodes. */
 static bool member_sees_other_lock(const struct core *c, const struct member *m)
 {
 	return member_got_lock(m) && !m->has_failed_lock &&
@@ -111,7 +110,7 @@ static bool member_sees_other_lock(const struct core *c, const struct member *m)
 		(m->lock_ino != 0 && m->lock_ino != c->membership->reclock.id.ino));
 }
 
-/* Do more nodes that may lead share another file than share this leader's? */
+/* Whether the possible leaders that share another lock file outnumber the nodes that share this leader's */
 static bool leader_is_outnumbered(const struct core *c)
 {
 	const struct view *v = c->view;
@@ -129,7 +128,7 @@ static bool leader_is_outnumbered(const struct core *c)
 	return most > here;
 }
 
-/* Another one is to lead, and finds out that this node is to be kept out. False: this one stays */
+/* Lets another node lead, which will then keep this one out. False: this node stays the leader. */
 bool admission_step_aside(struct core *c)
 {
 	static const char *const odd =
@@ -155,7 +154,8 @@ bool admission_step_aside(struct core *c)
 	return true;
 }
 
-/* Of a joiner that is kept out. If it got the lock: is it this node that is wrong? */
+/* The reason that a joiner reports when it is kept out. If it got the lock, that depends on whether it is clearly
+ * the faulty side. */
 enum reason admission_verdict(struct core *c, enum reason why)
 {
 	const struct view *v = c->view;

@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include "membership.h"
 
-#define FENCER_PROTOCOL 8 /* the first that knows FENCER */
+#define FENCER_PROTOCOL 8 /* the first version with FENCER */
 
 const struct veto_row *asker_veto(const struct core *c, struct pnn pnn)
 {

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* awaited.c: the nodes that a start waits for: which they are, and as an admin reads it: by their
- * names, and what is missing there. */
+/*
+ * awaited.c: the nodes that a start waits for, and the text that gives an admin their names and what is missing on
+ * each.
+ */
 #include <stdarg.h>
 #include <stdio.h>
 #include "membership.h"
 
-#define NAMES_LISTED 4 /* a gate's text has no room for all of a large cluster */
+#define NAMES_LISTED 4 /* a gate's text cannot hold all names of a large cluster */
 
 struct sentence {
 	char *text;
@@ -25,7 +27,7 @@ __attribute__((format(printf, 2, 3))) static void sentence_add(struct sentence *
 		s->len += (size_t)n < s->size - s->len ? (size_t)n : s->size - s->len - 1;
 }
 
-/* What `cotdb confirm-off` takes, too */
+/* The node's name, in a form that `cotdb confirm-off` accepts */
 void awaited_name(const struct core *c, struct pnn pnn, char *text, size_t size)
 {
 	const char *name = core_node_name(c, pnn);
@@ -96,7 +98,7 @@ struct node_set core_nodes_listed(const struct core *c, const struct node_set *n
 	return listed;
 }
 
-/* One that was banned a moment ago may still be a member */
+/* A node that was banned a moment ago may still be a member */
 static bool node_is_voter(const struct core *c, struct pnn pnn)
 {
 	return node_set_has(&c->membership->kept_off, pnn) && view_member(c, pnn) == NULL;

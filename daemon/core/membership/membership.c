@@ -27,7 +27,7 @@ void membership_init(struct core *c, const struct core_past *past)
 	c->membership = m;
 	c->active.leader = PNN_UNKNOWN;
 	view_init(c);
-	/* What was active before this start can be fenced from now on */
+	/* Incarnations that were active before this start can be fenced from now on */
 	for (size_t i = 0; i < m->known_n; i++)
 		if (!node_is_self(c, m->known[i].pnn))
 			c->ops->fence_watch(c->world, m->known[i]);

@@ -36,7 +36,7 @@ void peer_state_in(struct core *c, const struct member *m, struct core_peer *pee
 	c->ops->peer_set(c->world, n->pnn, peer);
 }
 
-/* Each view that begins from now on has it in STATE, whoever has asked for that view: link_gather() */
+/* Each view that begins from now on has the address in STATE, whoever has asked for that view: link_gather() */
 void core_set_address(struct core *c, const char *address)
 {
 	if (c->is_retired || strcmp(c->config.address, address) == 0)
@@ -50,7 +50,7 @@ void core_set_address(struct core *c, const char *address)
 		mcast_send_restart(c);
 }
 
-/* A member that is still without a link a peer_timeout from now is logged */
+/* Has the member logged if it still has no link after peer_timeout */
 void peer_silent(struct core *c, struct node *n)
 {
 	n->silent_ms = core_now(c) + c->config.peer_timeout_ms;

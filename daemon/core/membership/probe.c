@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include "membership.h"
 
-#define PROBE_PROTOCOL 5 /* the first that knows PROBE */
+#define PROBE_PROTOCOL 5 /* the first version with PROBE */
 
 static bool probe_is_echo(const struct core *c, const struct node *n)
 {
@@ -61,7 +61,7 @@ void probe_link_up(struct core *c, struct node *n)
 		probe_send_echo(c, n);
 }
 
-/* Behind a packet that this node holds for a later generation no answer can be read */
+/* While this node holds back a packet for a later generation, it cannot read the answer behind it */
 bool probe_has_passed(const struct core *c, const struct node *n)
 {
 	return n->is_connected && (n->session.has_echoed || n->is_held || !probe_is_echo(c, n));

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * recover.c: a new generation because somebody asks for one (`ctdb recover`). All members begin the view anew by
- * RESTART, which every release knows, so it is what a node's joining is, without the node.
+ * recover.c: a new generation because somebody asks for one (`ctdb recover`). All members begin the view again by
+ * RESTART, which every release knows, so it works like a join without a new node.
  *
  * Between the end of one recovery and the next that was asked for there is a pause, so that no flood of requests keeps
- * the cluster busy. Requests meanwhile are one, and any new view answers it, whatever has caused that.
+ * the cluster busy. Requests during the pause are merged, and any new view satisfies them.
  */
 #include "membership.h"
 

@@ -6,7 +6,7 @@
  * killed by its own supervisor either, is to be fenced. The first of those that did answer, and have a
  * fencer, asks for it.
  *
- * The time counts anew when this node's own answer was delivered. Before, corosync may have taken no messages at
+ * The timeout restarts when this node's own answer is delivered. Before that, corosync may have taken no messages at
  * all: with a quorum device it synchronises for up to 30 s (votequorum(5), sync_timeout).
  */
 #include "membership.h"
@@ -28,8 +28,7 @@ static bool other_is_silent(const struct core *c, const struct member *m)
 	return !node_is_self(c, m->pnn) && member_is_silent(c, m);
 }
 
-/* What runs on a node, as its supervisor has reported, or the engine itself; boot_id 0: neither
- * has */
+/* The incarnation on a node, as reported by its supervisor or by the engine itself; boot_id 0: neither has reported */
 static struct incarnation node_incarnation(const struct core *c, struct pnn pnn)
 {
 	const struct node *n = c->node[pnn.v];
@@ -40,7 +39,7 @@ static struct incarnation node_incarnation(const struct core *c, struct pnn pnn)
 		   : (struct incarnation){ pnn, n->boot_id };
 }
 
-/* One of them at a time: Pacemaker may have another one fence it */
+/* Handles one silent member at a time, because Pacemaker may have another of them do the fencing */
 static void silent_report(struct core *c)
 {
 	struct view *v = c->view;
@@ -76,7 +75,7 @@ static void silent_report(struct core *c)
 		asker_request(c, inc);
 }
 
-/* Every member owes an answer in this state of the view */
+/* Whether every member owes an answer in this state of the view */
 static bool silent_counts(const struct core *c)
 {
 	return c->view->fsm.state == CORE_VIEW_GATHER ||

@@ -12,9 +12,9 @@
 
 #define PAUSE_TIMEOUTS	   12 /* of lock_timeout */
 #define PAUSE_DOUBLINGS	   4
-#define STEP_DOWN_PROTOCOL 6 /* a leader before it activates no view without the lock */
+#define STEP_DOWN_PROTOCOL 6 /* an older leader activates no view without the lock */
 
-/* NULL: it can */
+/* Why this node cannot step down, or NULL */
 static const char *step_down_obstacle(const struct core *c)
 {
 	if (c->is_retired || c->view->fsm.state != CORE_VIEW_ACTIVE ||

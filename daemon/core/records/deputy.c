@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * deputy.c: no lmaster has one of its own keys' records without a trace on another member (rule R10). So if it is lost,
- * the others can tell a new record from one that it may own (doubt.c).
+ * deputy.c: whenever an lmaster owns the record of one of its own keys, another member has a trace of it (rule R10). So
+ * if it is lost, the others can tell a new record from one that it may own (doubt.c).
  *
  * A record that came from another node has left a stale record there. Of the rest, the key's deputy keeps a trace in
  * memory:

@@ -26,7 +26,7 @@
 
 #define DOUBT_AFTER_MS 100U /* REVOKED and LEFT come sooner, as a rule */
 
-/* Its request may have gone to the lost member, and a search of lost.c relies on that lmaster's word */
+/* The key's request may have gone to the lost member, and a search of lost.c relies on that lmaster's answer */
 static void doubt_ask_again(struct core *c, struct keystate *k)
 {
 	if (slot_is_inherited(c, k->hash))
@@ -57,7 +57,7 @@ static void doubt_begin(struct core *c, struct pnn lost)
 	slot_inherit(c, lost);
 	if (c->records->locations.forgotten_rsn < above_rsn)
 		c->records->locations.forgotten_rsn = above_rsn;
-	vacuum_activate(c); /* what is under way there may wait for its answer */
+	vacuum_activate(c); /* a round in progress may wait for the lost member */
 	keystate_each(c, doubt_ask_again);
 }
 
@@ -95,7 +95,7 @@ bool doubt_has_trace(struct core *c, uint32_t db_id, struct slice key)
 		location_trace_is_known(c, db_id, key));
 }
 
-/* Its giver may have sent LOCATION to the lost lmaster, and a search may have found only the stale record */
+/* The former owner may have sent LOCATION to the lost lmaster, and a search may have found only the stale record */
 void doubt_arrived(struct core *c, const struct packet *grant)
 {
 	struct packet p;

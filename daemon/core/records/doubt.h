@@ -5,14 +5,14 @@
 
 #include "pass.h"
 
-/* From the moment at which this node doubts a member until the generation ends */
+/* The state from the moment that this node doubts a member until the generation ends */
 struct doubt {
 	struct pnn lost;
 	uint64_t since_ms;
 	struct node_set awaited; /* survivors whose DOUBT has not arrived */
 
 	/* doubt_count.c */
-	size_t bucket; /* of the tables: the next to be counted */
+	size_t bucket; /* the next bucket of the tables to count */
 	struct pass pass;
 	uint64_t own_records, records; /* on this node so far; on all that have finished */
 	struct node_set counted;
@@ -22,7 +22,7 @@ struct doubt {
 /* This lmaster is about to send that ADOPT to itself. True: it must not; ADOPT follows when the deputy knows. */
 bool deputy_claim(struct core *c, const struct packet *adopt);
 void deputy_claim_end(struct core *c, struct keystate *k); /* if one is open; may end k */
-/* If this node is the key's lmaster: its deputy has a trace before it gets any later packet */
+/* If this node is the key's lmaster, gives its deputy a trace, ahead of any later packet */
 void deputy_notify(struct core *c, const struct keystate *k, uint64_t rsn);
 /* The node that has to know of this node's record; CORE_UNKNOWN_PNN: none */
 struct pnn deputy_of(const struct core *c, uint64_t hash);
@@ -38,7 +38,7 @@ static inline bool doubt_is_agreed(const struct core *c)
 {
 	return c->records->doubt != NULL && c->records->doubt->awaited.n == 0;
 }
-/* Of a key that is not in this node's file: whether its lost lmaster may have the record all the same */
+/* Whether the lost lmaster may have the record of a key that is not in this node's file */
 bool doubt_has_trace(struct core *c, uint32_t db_id, struct slice key);
 void doubt_arrived(struct core *c, const struct packet *grant);
 void doubt_packet(struct core *c, struct pnn from, const struct packet *p);

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * drain_ask.c: DRAIN, by which a node announces to all others that it hands over its records, and their answer,
- * DRAINED, when what came before is stored (drain.c says why).
+ * DRAINED, once they have stored all earlier records (drain.c says why).
  */
 #include "drain.h"
 
-#define DRAIN_PROTOCOL 3 /* the first that knows DRAIN */
+#define DRAIN_PROTOCOL 3 /* the first version with DRAIN */
 
 /* ---- what a member answers to ---- */
 
@@ -14,7 +14,7 @@ uint64_t drain_handoffs(const struct core *c)
 	return c->count.handoffs_out + c->count.vacuum_returned;
 }
 
-/* A record that has come, or an order to adopt one, waits for its chain lock */
+/* Whether an arrived record, or an order to adopt one, waits for the key's chain lock */
 static bool keystate_has_arrival(const struct core *c, const struct keystate *k)
 {
 	TAILQ_EACH (o, &k->ops, link) {
@@ -68,7 +68,7 @@ static void drain_asked(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct node *n = c->node[from.v];
 
-	if (p->ticket == 0) /* no node asks with it */
+	if (p->ticket == 0) /* never a valid ticket */
 		return;
 	n->is_draining = p->drain != DRAIN_OFF;
 	n->is_staying = p->drain == DRAIN_STAYING;

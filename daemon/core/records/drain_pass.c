@@ -7,8 +7,8 @@
 
 #define READ_MS		500U /* a client may hold one of the chains for ever */
 #define CONGESTED_MS	50U
-#define LEAVING_REST_MS 50U   /* something could not be given away */
-#define STAYING_REST_MS 1000U /* something was here */
+#define LEAVING_REST_MS 50U   /* after a pass that could not hand over all */
+#define STAYING_REST_MS 1000U /* after a pass that found records */
 #define DRAINED_REST_MS 5000U
 
 /* ---- which node gets a record ---- */
@@ -18,8 +18,8 @@ static bool node_is_other(const struct core *c, const struct node *n)
 	return node_is_there(n) && !node_is_self(c, n->pnn);
 }
 
-/* What is lost otherwise goes to one that stays, though it would rather have nothing; not to one
- * that takes little or nothing at the moment */
+/* A record that would otherwise be lost may go to a draining node that stays, but not to one that is congested or
+ * takes no records */
 static bool target_is_possible(const struct core *c, struct pnn pnn)
 {
 	const struct node *n = c->node[pnn.v];
@@ -70,7 +70,7 @@ void drain_given(struct core *c)
 	c->records->drain->total++;
 }
 
-/* As if that node had asked for it */
+/* Hands over a record as if the target node had asked for it */
 static void drain_record(struct core *c, uint32_t db_id, struct slice key)
 {
 	struct drain *d = c->records->drain;
@@ -91,7 +91,7 @@ static void drain_record(struct core *c, uint32_t db_id, struct slice key)
 		d->pending++;
 		return;
 	}
-	/* Not behind a client that holds it for long: the store waits for few locks at once */
+	/* Do not queue behind a client that holds the lock for long: the store waits for few locks at once */
 	rc = record_trylock(c, db_id, key);
 	if (rc != 0) {
 		d->locked++;
@@ -195,7 +195,7 @@ void drain_pass_go_on(struct core *c)
 
 	if (core_now(c) < d->pass.due_ms || d->pass_fsm.state == DRAIN_PASS_CLEAN)
 		return;
-	/* It takes too long: the chain that is kept waits for the next pass; what is behind it does not */
+	/* The read takes too long. The locked chain is left to the next pass, and this one continues after it. */
 	if (pass_cancel(c, &d->pass))
 		d->unread += pass_avoid(&d->pass);
 	if (core_is_congested(c) && !drain_has_target(c)) {
@@ -210,7 +210,7 @@ void drain_pass_go_on(struct core *c)
 		pass_read(c, &d->pass, &drain_reader, r, READ_MS);
 }
 
-/* What has come in the last generation was not to come in this one */
+/* A pass of the previous generation does not prove that no record arrives in this one */
 void drain_pass_activate(struct core *c)
 {
 	struct drain *d = c->records->drain;
@@ -223,7 +223,7 @@ void drain_pass_activate(struct core *c)
 		d->pass.due_ms = core_now(c);
 }
 
-/* The others have moved up in the table: a pass begins anew */
+/* The other databases have moved up in the table, so the pass starts again */
 void drain_db_closed(struct core *c, const struct db *db)
 {
 	struct drain *d = c->records->drain;

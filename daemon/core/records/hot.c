@@ -44,7 +44,7 @@ struct hot_table {
 
 /* ---- counting ---- */
 
-/* In its old place, or in that of the client that was seen longest ago */
+/* Updates the client's entry, or replaces the one that was seen longest ago */
 static void hot_note_client(struct hot_detail *d, uint64_t id, uint64_t second)
 {
 	struct hot_client *place = d->client;
@@ -101,7 +101,7 @@ void hot_arrived(struct core *c, struct db *db, uint64_t hash, struct slice key,
 
 /* ---- reporting ---- */
 
-/* Entry number i; false: it is not hot */
+/* Reads entry number i; false: it is not hot */
 static bool hot_read(struct core *c, const struct db *db, size_t i, struct core_hot *h)
 {
 	const struct hot_table *t = db->hot;
@@ -121,7 +121,7 @@ static bool hot_read(struct core *c, const struct db *db, size_t i, struct core_
 	return h->moves_per_second > 0;
 }
 
-/* Into a list of n that is sorted, hottest first; returns its new length */
+/* Inserts h into a list of n, sorted hottest first; returns the new length */
 static size_t hot_insert(struct core_hot *list, size_t n, size_t size, const struct core_hot *h)
 {
 	size_t at = n;

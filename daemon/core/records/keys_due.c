@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * keys_due.c: keys with which something is to be done after a while: those that are held (sticky.c), and those that
- * this node has its turn with (turn.c). Each kind has its list. All wait as long as the others in it, so the first that
- * came is the first that is due; if that time was changed meanwhile, some wait for those before them.
+ * keys_due.c: timer queues for keys: one for held keys (sticky.c), and one for keys with a turn (turn.c). All keys
+ * in a queue wait equally long, so the oldest is due first. If the delay is changed, some keys wait for those ahead
+ * of them.
  */
 #include "record.h"
 

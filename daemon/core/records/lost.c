@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * lost.c: a record that this node owned, and that is not in its file any more (rule R9). libtdb
- * deletes a record before it looks for room for a longer one, so a client loses the record if it is
- * killed just then, or finds no room. To its owner that looks like one that is still on its way here
+ * deletes a record before it looks for space for a longer one, so a client loses the record if it is
+ * killed just then, or there is no space. To its owner that looks like one that is still on its way here
  * (rule R3), for which requests wait. The two are told apart, when something has waited for a while:
  *
  *   1. REQUEST to the lmaster, as if for this node. If the record is elsewhere, or deleted, it
@@ -24,7 +24,7 @@
 #include "doubt.h"
 #include "vacuum.h"
 
-/* An entry that another one displaces only costs an exit of the engine */
+/* If another key displaces an entry, that only costs an exit of the engine */
 static uint64_t *unstored_entry(struct core *c, uint64_t hash)
 {
 	return &c->records->unstored[hash % UNSTORED_N];
@@ -68,7 +68,7 @@ bool lost_begin(struct core *c, struct keystate *k)
 	return true;
 }
 
-/* Step 2: f is what the lmaster has answered */
+/* Step 2, with the rsn from the lmaster's answer */
 static void lost_ask_all(struct core *c, struct keystate *k, uint64_t rsn)
 {
 	struct packet p = { .type = PACKET_WHOHAS, .db_id = k->db_id, .key = keystate_key(k) };
@@ -87,9 +87,8 @@ bool lost_forward(struct core *c, struct pnn from, const struct packet *f)
 	if (k == NULL || k->missing == NULL || k->missing->awaited.n > 0 ||
 	    !node_is_self(c, orig_pnn(f->orig)))
 		return false;
-	if (!pnn_equal(from,
-		       slot_lmaster(
-			   c, k->hash))) { /* behind a hand-off: begins anew if that did not help */
+	/* Behind a hand-off: begins again if that did not help */
+	if (!pnn_equal(from, slot_lmaster(c, k->hash))) {
 		lost_forget(k);
 		return false;
 	}
@@ -157,5 +156,5 @@ void lost_end(struct core *c, const struct packet *f, bool is_absent)
 	else if (is_lost)
 		record_lose(c, f, "a record has vanished from this node's file", -EUCLEAN);
 	else if (!TAILQ_EMPTY(&k->waiters))
-		request_ask(c, k); /* and the parked are looked at again */
+		request_ask(c, k); /* also retries the parked requests */
 }

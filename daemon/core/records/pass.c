@@ -3,15 +3,15 @@
  * pass.c: a walk over the files of all volatile databases. The vacuum and a drain each have one: they choose the
  * records, and when it is to go on. A worker reads some hash chains, and reports from which one to go on.
  *
- * It waits for a chain that a client keeps locked, perhaps for ever. A pass that is not to wait can go on with
- * the next database, or look for that chain with fewer of them at a time, and leave out that one alone.
+ * It waits for a chain that a client keeps locked, perhaps for ever. A pass that must not wait can go on with
+ * the next database, or read fewer chains at a time until it finds the locked one, and skip only that.
  */
 #include "pass.h"
 
 #include "traverse.h"
 
 #define PASS_CHAINS  4096U /* at a time */
-#define FEWER_CHAINS 16U   /* ... so many times fewer, until the one that is kept is found */
+#define FEWER_CHAINS 16U   /* the divisor while searching for a locked chain */
 
 void pass_rewind(struct pass *p)
 {

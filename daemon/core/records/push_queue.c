@@ -10,7 +10,7 @@
  *                       it leaves either after it was found, and is pushed first, or before its owner
  *                       is DONE, and then the other side still recovers. One whose owner was lost is
  *                       pushed by the node that adopts it.
- *   for clients         when more is being pushed at once than there is room for. A client that wants no
+ *   for clients         when more is being pushed at once than the limit allows. A client that wants no
  *                       answer takes its next commit for the proof; so none is refused.
  *                       It has stored the record before, and what is in the file now is that or newer.
  */
@@ -48,7 +48,7 @@ static void due_append(struct core *c, enum push_for whom, uint32_t db_id, struc
 	keystate_make(c, core_hash(db_id, key), db_id, key)->is_push_due = true;
 }
 
-/* Its record is pushed, or is no more */
+/* The entry's record has been pushed, or no longer exists */
 static void due_over(struct core *c, const struct push_due *d)
 {
 	struct keystate *k =
@@ -60,7 +60,7 @@ static void due_over(struct core *c, const struct push_due *d)
 	keystate_drop_if_idle(c, k);
 }
 
-/* Clients are to pause when too many of theirs wait */
+/* Clients have to pause when too many of their pushes are queued */
 static void queue_changed(struct core *c)
 {
 	c->wire->sessions.is_held_up = c->records->push_queue[PUSH_FOR_CLIENT].n >= QUEUE_FULL;
@@ -96,7 +96,7 @@ void push_for_client(struct core *c, uint32_t db_id, struct slice key)
 	queue_changed(c);
 }
 
-/* No commit waits for it */
+/* No commit waits for such a push */
 static void push_for_joiner(struct core *c, uint32_t db_id, struct slice key)
 {
 	due_append(c, PUSH_FOR_JOINER, db_id, key, UINT64_MAX);
@@ -128,7 +128,7 @@ void push_queue_activate(struct core *c)
 	push_queue_go_on(c);
 }
 
-/* A record that was given to this node before its giver was DONE may still wait for its chain lock here.
+/* A record that was given to this node before its former owner was DONE may still wait for its chain lock here.
  * push_arrived() will not recognise it as one that no node has swept */
 static void push_blocked(struct core *c, struct keystate *k)
 {
@@ -139,12 +139,12 @@ static void push_blocked(struct core *c, struct keystate *k)
 		    packet_decode(slice_of(o->data, o->len), &p) != 0 || p.type != PACKET_GRANT ||
 		    (p.flags & RECORD_IS_PERSISTENT) == 0)
 			continue;
-		push_for_joiner(c, k->db_id, keystate_key(k)); /* its turn comes behind that */
+		push_for_joiner(c, k->db_id, keystate_key(k)); /* runs after the GRANT */
 		return;
 	}
 }
 
-/* Every member has been through its files: what these members lack is in the queues */
+/* Every member has swept its files, so all records that the joiners lack are queued */
 void push_all_swept(struct core *c)
 {
 	if (c->records->has_joiner)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * push_wait.c: clients that wait until their pushes are through (push.c). The wait is the same as a commit's: for all
- * that was pushed before, since a newer content takes the place of an older one, and of its number.
+ * push_wait.c: clients that wait until their pushes are confirmed (push.c). The wait is the same as a commit's: for all
+ * that was pushed before, since a newer push of a record replaces an older one, and takes over its number.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -34,7 +34,7 @@ int core_push_await(struct core *c, uint64_t client, uint32_t reqid)
 	return -EINPROGRESS;
 }
 
-/* They are in the order of their numbers */
+/* The waits are sorted by their numbers */
 void push_wait_pushed(struct core *c)
 {
 	TAILQ_EACH (w, &c->records->push_waits, link) {

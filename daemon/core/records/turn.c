@@ -3,7 +3,7 @@
  * turn.c: nodes take turns with a contended record. During a node's turn its clients use the record freely, and the
  * requests of other nodes are parked. doc/design/ownership.md, "Turns", has the rules and their reasons.
  *
- * Clients use a record without telling the engine. So the engine looks at it every millisecond, and takes a change or a
+ * Clients use a record without telling the engine. So the engine polls it every millisecond, and takes a change or a
  * busy chain lock for a use. These are guesses, but only the moment of a hand-off or an answer depends on them. For the
  * same reason the table of recent arrivals is small, keyed by hash alone, and overwritten at will.
  */
@@ -13,11 +13,11 @@
 
 enum {
 	POLL_MS = 1,
-	OVERTIME_MS = 10, /* for which a turn waits for the end of an operation */
+	OVERTIME_MS = 10, /* how long a turn waits for an operation to end */
 	SHORT_MS = 2,	  /* of a turn while Samba's queue is long */
 	LONG_QUEUE = 8,	  /* processes */
-	OTHER_ROUNDS =
-	    6, /* fit into one of locking.tdb: elsewhere an operation is a single visit */
+	/* Other databases' rounds are this much shorter: their operations take a single visit */
+	OTHER_ROUNDS = 6,
 	CONTENDED_MS = 250, /* between two arrivals */
 	NEEDED_USES = 4,    /* with fewer, the idle end of a turn costs more than the turn saves */
 	MISSES = 6,	    /* in a row, and the next arrival gets a turn */
@@ -25,8 +25,7 @@ enum {
 	PAUSE_MAX = 512,
 	BATCH_MIN = 4, /* calls that are answered at once */
 	BATCH_MAX = 1024,
-	CALL_WAIT_MAX_MS =
-	    3000, /* of a call; after 4 s it would be reported as waiting for its record */
+	CALL_WAIT_MAX_MS = 3000, /* after 4 s a call would be reported as waiting for its record */
 	COMPARED_BYTES = 1024,
 };
 
@@ -102,7 +101,7 @@ void turn_arrived(struct core *c, struct keystate *k, struct slice body)
 	if (TAILQ_EMPTY(&k->waiters) || TAILQ_FIRST(&k->waiters)->callid != CALL_NULL ||
 	    c->config.round_ms == 0)
 		return;
-	/* With turns it would never move often enough to become sticky */
+	/* With turns the record would never move often enough to become sticky */
 	if (sticky_is_on(c, db_get(c, k->db_id)) && !keystate_is_held(k))
 		return;
 	is_back = v->hash == k->hash && core_now(c) <= v->came_ms + CONTENDED_MS;
@@ -239,7 +238,7 @@ static bool turn_is_short(const struct keystate *k)
 	return k->turn.is_queue_long && k->parked_n > 0;
 }
 
-/* Without overtime. The nodes that wait share a round. */
+/* The end of the turn, without overtime. The nodes that wait share a round. */
 static uint64_t turn_end_ms(const struct core *c, const struct keystate *k)
 {
 	const bool is_share_modes = k->db_id == c->config.share_modes_db_id;

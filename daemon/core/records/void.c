@@ -190,7 +190,7 @@ static int emptied_limit(struct core *c, const struct emptied *e, uint64_t *rsn)
 	return rc == 0 && h.rsn < e->rsn ? -ENOENT : rc;
 }
 
-/* With what is due in that database */
+/* Fills the round with the due records of that database */
 static void round_fill(struct core *c, struct round *r, uint32_t db_id, struct writer *w)
 {
 	struct voids *v = c->records->voids;
@@ -291,7 +291,7 @@ void void_answered(struct core *c, struct pnn from, const struct packet *p)
 
 /* ---- at the other members ---- */
 
-/* False: not now */
+/* Empties a stale record. False: try again later */
 static bool stale_void(struct core *c, uint32_t db_id, const struct packet_entry *e)
 {
 	struct record_header h = { 0 };

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * choose.c: which version of a persistent or replicated database counts when members meet. Every member computes it
- * from the same STATE, and so comes to the same.
+ * from the same STATE, and so gets the same result.
  *
  * Only a version that covers the floor may be chosen (I9). Where a member serves the database, its version is the
  * floor. Among the rest history decides (content.c): a version that another one covers, and that does not cover it in
@@ -24,7 +24,7 @@ uint64_t choose_highest_seq(const struct core *c, const struct db *db)
 {
 	uint64_t seq = db->replica->content.seq;
 
-	if (!db->replica->is_lost) /* all have the same content */
+	if (!db->replica->is_lost) /* all have the same version */
 		return seq;
 	for (size_t i = 0; i < c->view->n; i++) {
 		const struct db_told *t = member_reported_db(&c->view->member[i], db->db_id);
@@ -35,7 +35,7 @@ uint64_t choose_highest_seq(const struct core *c, const struct db *db)
 	return seq;
 }
 
-/* Of equal contents one is enough; what any of its members knows of it counts */
+/* Adds a candidate, or merges it with the one of the same version */
 static size_t candidate_add(struct candidate *list, size_t n, const struct candidate *x)
 {
 	struct candidate *same = list;
@@ -123,7 +123,7 @@ bool member_covers(const struct core *c, const struct member *m, const struct db
 	return !x.content.is_damaged && candidate_reaches(c, &x, floor);
 }
 
-/* Removes those that are below the floor */
+/* Removes the candidates that are below the floor */
 static size_t candidates_prove(const struct core *c, struct candidate *list, size_t n,
 			       struct core_content floor)
 {
@@ -177,7 +177,7 @@ struct choice choice_of(const struct candidate *x)
 	return choice;
 }
 
-/* Its sum is 0 if the member has another version, or does not know */
+/* The sum is 0 if the member has another version, or does not know */
 static struct core_checksum member_checksum(const struct member *m, const struct db *db,
 					    const struct choice *x)
 {
@@ -188,9 +188,9 @@ static struct core_checksum member_checksum(const struct member *m, const struct
 		   : (struct core_checksum){ 0 };
 }
 
-/* Replicas of one version differ. The records that most members have count; then those that have passed a check against
- * their stored checksum, which a lost write can take along; then those that are served. The last is no evidence, so who
- * loses by it may yet turn out to have the good replica. */
+/* Decides between replicas of one version that differ. The majority's records win; then records that match their
+ * stored checksum, though a lost write can take that along; then those that are served. The last is no evidence, so
+ * a member that loses by it may still have the good replica. */
 static void choice_compare(const struct core *c, const struct db *db, struct choice *x)
 {
 	const uint32_t newest = plan_newest(c);

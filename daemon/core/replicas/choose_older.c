@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * choose_older.c: the choice of a version while a member of the plan knows no floors. All members have to come to the
- * same, so they choose as that one does.
+ * choose_older.c: the choice of a version while a member of the plan knows no floors. All members have to agree, so
+ * they choose as that member does.
  *
  * Releases 0.2 and 0.3 decide by history. Unless a member serves the database, they wait for a version that a member
  * was fetching when its source was lost, and for a node that is kept out and ahead of all others.
@@ -12,7 +12,8 @@
  */
 #include "choose.h"
 
-/* As a member of protocol 5 does: only the names count, of those that serve it if there are any */
+/* Chooses as a member of protocol 5 does: by version alone, among the members that serve the database if there are
+ * any */
 static const struct candidate *candidates_highest(const struct candidate *list, size_t n)
 {
 	const struct candidate *best = NULL;
@@ -23,7 +24,7 @@ static const struct candidate *candidates_highest(const struct candidate *list, 
 	return best;
 }
 
-/* a's history does not reach back to b. Members of older protocols do not consider that. */
+/* Whether a's history is too short to reach back to b. Members of older protocols do not consider that. */
 static bool candidate_may_cover(const struct core *c, const struct candidate *a,
 				const struct candidate *b)
 {
@@ -32,7 +33,7 @@ static bool candidate_may_cover(const struct core *c, const struct candidate *a,
 	return view_speaks(c, PROTOCOL_DEPUTY) && b->content.generation < first;
 }
 
-/* Of one that is kept out: has it more than all others, and all that they have? */
+/* Whether a member that is kept out has all commits of the others, and more */
 static bool member_is_ahead(const struct core *c, const struct member *m, uint32_t db_id,
 			    const struct candidate *list, size_t n)
 {
@@ -45,7 +46,7 @@ static bool member_is_ahead(const struct core *c, const struct member *m, uint32
 	return n > 0 && !own.content.is_damaged;
 }
 
-/* Of several the highest is awaited, since what is awaited wins when they join */
+/* Of several such versions the highest is awaited, because the awaited one wins when their nodes join */
 static bool kept_out_is_ahead(const struct core *c, uint32_t db_id, const struct candidate *list,
 			      size_t n, struct core_awaited *highest)
 {
@@ -64,8 +65,7 @@ static bool kept_out_is_ahead(const struct core *c, uint32_t db_id, const struct
 	return is_any;
 }
 
-/* Where nobody serves the database: what members await counts as served. True: nobody here has it
- */
+/* If no member serves the database, a version that members await counts as served. True: no member has that version */
 static bool candidates_await(const struct core *c, uint32_t db_id, struct candidate *list, size_t n,
 			     struct core_awaited *missing)
 {
@@ -93,7 +93,8 @@ static bool candidates_await(const struct core *c, uint32_t db_id, struct candid
 	return is_missing && !is_here;
 }
 
-/* So no copy of that is kept when a node comes back into a cluster of the first release */
+/* Adds this node's last generation to the chosen history, so that its file is not saved needlessly when it rejoins a
+ * cluster of release 0.1 */
 static void choice_recall(const struct core *c, const struct db *db, uint32_t newest,
 			  struct choice *x)
 {

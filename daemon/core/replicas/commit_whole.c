@@ -4,10 +4,10 @@
 #include "replica.h"
 #include "lib/payload.h"
 
-/* Into m, with the sequence number that this content will have */
+/* Copies the records into m, with the new version's sequence number */
 static int whole_take(struct core *c, struct commit *m, struct slice records)
 {
-	/* One above the highest is what a client whose commit is overtaken would take for its own */
+	/* A client whose commit is overtaken would mistake the highest number + 1 for its own */
 	uint64_t seq, least = choose_highest_seq(c, db_get(c, m->db_id)) + 2;
 	size_t size = records.len + 256;
 	uint8_t head[64];
@@ -44,7 +44,7 @@ void core_replace(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_i
 	if (m == NULL)
 		return;
 	if (db_get(c, db_id)->replica->is_behind && !db_get(c, db_id)->replica->is_lost) {
-		/* its sequence number would be counted from a content that is not the newest */
+		/* its sequence number would be counted from a version that is not the newest */
 		commit_end(c, m, COMMIT_REFUSED, "this node is still fetching the database");
 		return;
 	}
@@ -53,16 +53,16 @@ void core_replace(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_i
 	if (whole_take(c, m, records) != 0)
 		commit_end(c, m, COMMIT_REFUSED, "malformed records");
 	else if (!commit_may_begin(c))
-		/* one that waits would have a sequence number of now */
+		/* its sequence number would be stale after a wait */
 		commit_end(c, m, COMMIT_REFUSED, "the view of the cluster is changing");
 	else
 		commit_begin(c, m);
 	core_run(c);
 }
 
-/* An admin saw some time ago that it is lost, and a node that has the newest content may have joined since:
- * no copy is kept of what is served. From here on it stays lost until this commit is through, or given up:
- * that is what a change of the view does, and a member holds one commit at a time. */
+/* The admin saw the database as lost some time ago. A node with the newest version may have joined since, and a
+ * served version is not saved when it is replaced. After this check the database stays lost until the commit ends: a
+ * view change aborts the commit, and a member holds one commit at a time. */
 int core_replace_lost(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_id,
 		      struct slice records)
 {

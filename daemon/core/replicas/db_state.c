@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * db_state.c: what a member reports of its databases when a view begins: their names and contents in STATE, and their
- * pasts in HISTORY and their floors and checksums in FLOORS before it. mcast.c has the fields of the messages.
+ * db_state.c: what a member reports of its databases when a view begins: their names and versions in STATE, and their
+ * histories in HISTORY and their floors and checksums in FLOORS before it. mcast.c has the fields of the messages.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -44,7 +44,7 @@ int db_floors_in(struct core *c, struct member *m, uint8_t type, struct cursor *
 
 	(void)type;
 	if (m->has_state)
-		return 0; /* the one that follows begins the view anew */
+		return 0; /* the STATE that follows restarts the view */
 	if (cursor_u64(s, &m->floors_round) || cursor_block(s, CORE_FLOORS_MAX, &table) ||
 	    cursor_u32(s, &n) || n > CORE_MAX_DBS)
 		return -EBADMSG;
@@ -132,7 +132,7 @@ int db_history_in(struct core *c, struct member *m, uint8_t type, struct cursor 
 	if (cursor_u64(s, &round) || cursor_u32(s, &n) || n > CORE_MAX_DBS)
 		return -EBADMSG;
 	if (m->has_state)
-		return 0; /* the one that follows begins the view anew */
+		return 0; /* the STATE that follows restarts the view */
 	if (m->pasts_round != round)
 		m->pasts_n = 0;
 	m->pasts_round = round;
@@ -159,7 +159,7 @@ int db_history_in(struct core *c, struct member *m, uint8_t type, struct cursor 
 	return cursor_end(s);
 }
 
-/* Both lists are in one order */
+/* STATE and HISTORY list the databases in the same order */
 static void state_read_past(const struct member *m, struct db_told *t, size_t *at)
 {
 	if (*at == m->pasts_n || m->pasts_round != m->round || m->pasts[*at].db_id != t->db_id)

@@ -66,7 +66,7 @@ static struct core_floor floor_named(const struct db *db)
 
 /* ---- when a generation is planned ---- */
 
-/* All members of a generation have its commits, until they are seen without */
+/* All members of a generation count as having its commits, until they report otherwise */
 static void held_move(struct core_held *h, const struct core_content *to,
 		      const struct floor_table *from)
 {

@@ -29,14 +29,14 @@ struct floors {
 
 	/* floor_write.c. Changes of the table are counted, and these are numbers of changes. */
 	uint64_t change;
-	uint64_t plan_change; /* that has made the table anew */
+	uint64_t plan_change; /* that has replaced the table */
 	/* To this node's disk; saving is 0 if none is on its way */
 	uint64_t to_save, saving, saved;
 	uint64_t tried, must_try; /* commits wait for a save, even if it finds the disk full */
 	uint64_t witnessing, witnessed; /* the witness has it, or cannot keep it */
 	uint64_t must_save;		/* up to here, a change counts only when it is saved too */
 	bool owes_plan;			/* ACCEPT waits until plan_change is saved */
-	bool has_new_members;		/* that the file does not list yet */
+	bool has_new_members;		/* members that the file does not list yet */
 	uint32_t saved_members_n;	/* the size of all_members on this node's disk */
 	uint64_t retry_ms;
 	char error[256];
@@ -45,7 +45,7 @@ struct floors {
 	enum witness_question asked;
 	uint64_t asked_ms;
 	struct writer last_sent;
-	/* What it had when this node last read or wrote it; NULL: unknown */
+	/* The witness's table when this node last read or wrote it; NULL: unknown */
 	struct floor_table *last_seen;
 	uint64_t witness_number;
 	bool must_read; /* before the next write, because it may have changed since */
@@ -102,7 +102,7 @@ uint64_t floor_deadline(const struct core *c);
 /* floor_write.c */
 void floor_write_plan(struct core *c); /* the table is that of a new plan */
 void floor_write(struct core *c);      /* whatever is due */
-/* The change counts when this node's file has it */
+/* Makes the change count as soon as this node's file has it */
 void floor_write_without_witness(struct floors *all, uint64_t change);
 /* For log and status. The second one also has the write repeated in a moment. */
 void floor_write_error(struct core *c, const char *what, const char *error);

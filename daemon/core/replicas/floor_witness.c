@@ -126,7 +126,7 @@ static bool witness_hangs(struct core *c)
 	       core_now(c) >= c->membership->reclock.active_ms + c->config.lock_timeout_ms;
 }
 
-/* It needs no timer of its own: the leader wakes up every second to check its lock */
+/* This needs no timer of its own: the leader wakes up every second to check its lock */
 void witness_tick(struct core *c)
 {
 	struct floors *all = c->floors;
@@ -188,7 +188,8 @@ static void witness_seen(struct core *c, enum witness_question asked,
 	all->last_seen = now;
 }
 
-/* Another member may be able to write it. That costs a recovery, which is only worth it for a commit that waits. */
+/* Another member may be able to write the witness. That costs a recovery, which is only worth it for a commit that
+ * waits. */
 static void witness_failed(struct core *c, const char *what, const char *error)
 {
 	floor_write_failed(c, what, error);
@@ -220,7 +221,7 @@ static void witness_written(struct core *c, const struct core_witness_answer *a)
 	all->is_witness_full = a->result == CORE_WITNESS_FULL;
 	if (a->result == CORE_WITNESS_DONE || all->is_witness_full)
 		witness_reached(c);
-	/* Other nodes may be able to read the table that it has */
+	/* Other nodes may be able to read the table that the witness still has */
 	if (a->result == CORE_WITNESS_FAILED ||
 	    (a->result == CORE_WITNESS_UNSUPPORTED && t->has_witness)) {
 		witness_failed(c, unwritten, a->error);
@@ -236,7 +237,7 @@ static void witness_written(struct core *c, const struct core_witness_answer *a)
 		state_set(c, CORE_WITNESS_NONE);
 	} else {
 		all->witnessed = all->witnessing;
-		/* The first one after an upgrade: the next plan tells all members */
+		/* The first witness after an upgrade: the next plan informs all members */
 		if (!t->has_witness) {
 			all->must_save = all->to_save = ++all->change;
 			mcast_send_restart(c);
@@ -246,8 +247,8 @@ static void witness_written(struct core *c, const struct core_witness_answer *a)
 	}
 }
 
-/* Another node has written it, usually the previous leader. But after a fabric fencing, or with allow_unfenced, this
- * engine may have outlived a whole generation without it, whose floors it must not replace. */
+/* Another node has written the witness, usually the previous leader. But after a fabric fencing, or with
+ * allow_unfenced, this engine may have outlived a whole generation without it, whose floors it must not replace. */
 static void witness_checked(struct core *c, const struct core_witness_answer *a)
 {
 	const struct floor_table *t = c->floors->last_seen;

@@ -69,8 +69,8 @@ void floor_write_plan(struct core *c)
 	floor_write(c);
 }
 
-/* A node that is only short of space stays, because all may be. Without a witness it cannot if its file lacks a member,
- * so that it might start without that one, or if other nodes' commits wait for the file. */
+/* A node that is only short of space stays, because all may be. Without a witness it has to leave if its file lacks a
+ * member, without which it might then start. It also leaves if other nodes' commits wait for the file. */
 static bool save_may_wait(const struct core *c, int rc)
 {
 	const struct floors *all = c->floors;

@@ -83,7 +83,7 @@ static struct survey survey_of(const struct core *c)
 
 /* ---- who is missing ---- */
 
-/* Its state_dir is not new */
+/* Whether the member was ever in a plan, so its state_dir is not new */
 static bool member_was_planned(const struct member *m)
 {
 	return (m->last_generation != 0 && !m->is_outside) ||
@@ -348,7 +348,7 @@ struct floor_table *proof_floors(struct core *c, bool *counts_kept_out)
 	} else if (is_cold && s.has_witness && plan_speaks(c, PROTOCOL_UPKEEP)) {
 		tables_reconcile(c, t);
 	}
-	/* A leader of an older release has not read it, and it still has to be cleared */
+	/* A leader of an older release has not read the witness, and it still has to be cleared */
 	if (is_cold && c->floors->witness == NULL)
 		t->has_witness = s.has_witness && !plan_speaks(c, PROTOCOL_FLOOR);
 	else if (is_cold)
@@ -382,14 +382,14 @@ void proof_reset(struct core *c)
 
 void proof_forget(struct core *c)
 {
-	if (c->view->restarts == 0) /* the members are others */
+	if (c->view->restarts == 0) /* the membership has changed */
 		c->floors->accept_ms = 0;
 	free(c->floors->witness);
 	c->floors->witness = NULL;
 	proof_reset(c);
 }
 
-/* Another member may be able to read it. When all have failed they begin again. */
+/* Another member may be able to read the witness. When all have failed they begin again. */
 static void witness_give_up(struct core *c, const char *error)
 {
 	snprintf(c->membership->reclock.error_text, sizeof(c->membership->reclock.error_text),

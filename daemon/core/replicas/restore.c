@@ -7,13 +7,13 @@
  *   (restoredb:) DB_PUSH_START, the records as messages, DB_PUSH_CONFIRM,
  *   DB_SET_HEALTHY, DB_TRANSACTION_COMMIT, DB_THAW
  *
- * Done so, an end in the middle would leave nodes with different contents. Here one node collects,
- * that of the command's connection, and DB_TRANSACTION_COMMIT makes of it one commit that replaces the
- * content on all nodes, or on none (core_replace). The other nodes check what they are told, and
- * count the records, because the command compares the numbers.
+ * If nodes obeyed each step, an interruption would leave them with different records. Instead the command's own node
+ * collects the records, and DB_TRANSACTION_COMMIT turns them into one commit that replaces the database on all nodes,
+ * or on none (core_replace). The other nodes check the steps, and count the records, because the command compares the
+ * numbers.
  *
- * A database has one of these at a time, of one connection. It is given up when the connection ends,
- * and after IDLE_MS without a word; but not for its silence while all nodes wipe: the command waits then.
+ * A database has one restore at a time, from one connection. It is given up when the connection ends,
+ * and after IDLE_MS of silence, except while the command waits for all nodes to wipe.
  *
  * A volatile database can be wiped, not restored: all nodes agree on that among themselves
  * (databases/wipe.c), and the command's own node asks for it. Nothing waits between the steps then.

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * transfer.c: a member that has another content of a database than the one that counts fetches all of it (PULL, PART).
- * It reports how much it has put away (TAKEN), so that the source is never far ahead. A transfer ends with its
+ * transfer.c: a member whose version of a database is not the chosen one fetches the whole database (PULL, PART). It
+ * reports how much it has written (TAKEN), so that the source is never far ahead. A transfer ends with its
  * generation.
  */
 #include <errno.h>
@@ -34,8 +34,8 @@ void transfer_begin(struct core *c, struct db *db, struct pnn source)
 	packet_send(c, source, &p);
 }
 
-/* All of it is here and is about to be written. What the file holds, and what comes does not, is
- * not lost with it. */
+/* The whole database has arrived, and is about to be written. The old file is saved if it has commits that the new
+ * version lacks. */
 static void transfer_write(struct core *c, struct db *db)
 {
 	struct replica *r = db->replica;
@@ -76,7 +76,7 @@ int core_transfer_part(struct core *c, uint32_t db_id, struct pnn to, uint64_t c
 	return 0;
 }
 
-/* STATE has told what the file holds until the next generation, which asks anew */
+/* Once STATE has reported the file's version, it must not change until the next generation, which asks again */
 static bool transfer_goes_on(const struct core *c, const struct replica *r, uint64_t cookie)
 {
 	return r->is_behind && !r->is_lost && !r->is_writing && r->cookie == cookie &&

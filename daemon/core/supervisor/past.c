@@ -19,8 +19,8 @@ void past_init(struct past *p, struct pnn pnn, uint64_t salt, uint32_t mark_dela
 
 /* ---- which engines have ended ---------------------------------------------------------------- */
 
-/* The plan of a new generation mostly follows at once, and is not to wait for the disk twice. A mark that is lost makes
- * a later start wait for longer, and nothing worse. */
+/* Marks ended incarnations, but delays the write: a new generation's plan usually follows at once, and should not
+ * wait for the disk twice. A lost mark only makes a later start wait longer. */
 static bool past_mark(struct past *p, uint64_t now_ms)
 {
 	if (!roster_mark(&p->roster, p->disk.active, p->disk.is_over, p->disk.n))
@@ -30,8 +30,8 @@ static bool past_mark(struct past *p, uint64_t now_ms)
 	return true;
 }
 
-/* An engine that starts later may still wait for one of these. Of each node the last few are kept: an older one is
- * resolved by every later incarnation of its node anyway. */
+/* An engine that starts later may still wait for a resolved incarnation. The last few of each node are kept: an older
+ * one is resolved by every later incarnation of its node anyway. */
 static void resolved_remember(struct past *p, struct resolved r)
 {
 	size_t same = 0, drop = 0;
@@ -104,7 +104,7 @@ void past_ring(struct past *p, const struct pnn *pnn, size_t n)
 	past_report_marked(p);
 }
 
-/* The engines that have ended may be reported last: an engine that does not know it yet waits */
+/* Ended engines can be reported last, because the new engine waits until it knows of them */
 void past_tell(struct past *p)
 {
 	past_report_marked(p);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * past.h: the past that a supervisor keeps for the engines that it starts. Pure, so that the simulator runs it.
+ * past.h: what a supervisor remembers for the engines that it starts. Pure, so that the simulator runs it.
  *
  * An engine takes the records of others over only when they can write no more, so a new one has to know:
  *   - which engines were active in the last generation: struct persist. It is on disk, for nodes that start again;
@@ -33,29 +33,29 @@ struct past {
 	struct persist disk; /* what is on disk, or about to be */
 	bool is_write_wanted, is_writing;
 	uint32_t mark_delay_ms;
-	uint64_t mark_due_ms; /* the marks are written by then; UINT64_MAX: they are */
+	uint64_t mark_due_ms; /* when the marks must be written; UINT64_MAX: none are pending */
 	struct resolved resolved[PAST_RESOLVED_MAX]; /* the last ones, oldest first */
 	size_t resolved_n;
 };
 
-/* p->disk is what was read. mark_delay_ms: so long a mark may wait for something else to be written. */
+/* The caller reads the file into p->disk. mark_delay_ms: how long a mark may wait to share another write. */
 void past_init(struct past *p, struct pnn pnn, uint64_t salt, uint32_t mark_delay_ms,
 	       const struct roster_ops *ops, void *world);
 
-/* The engine wants this to be kept (core_ops.persist), and is active in it. Its is_over does not count: an engine
- * does not know the marks. This and past_resolved() return whether any was marked. */
+/* The engine wants this plan stored (core_ops.persist), and then is active in it. plan->is_over is ignored, because
+ * an engine does not know the marks. This and past_resolved() return whether any incarnation was marked. */
 bool past_planned(struct past *p, const struct persist *plan, uint64_t now_ms);
 void past_active(struct past *p, uint32_t generation);
 /* LEFT or REVOKED was received; the engine that runs has to receive it, too */
 bool past_resolved(struct past *p, struct resolved r, uint64_t now_ms);
 /* The nodes of corosync's ring */
 void past_ring(struct past *p, const struct pnn *pnn, size_t n);
-/* Reports all the rest to a new engine, which has got p->disk, by the roster's ops */
+/* Reports everything but p->disk, which it has already, to a new engine, through the roster's ops */
 void past_tell(struct past *p);
 
-/* What is to be written to disk now, or NULL; past_written() follows, not within. is_ending: nothing may wait. */
+/* The state to write to disk now, or NULL. past_written() has to follow later. is_ending: delay nothing. */
 const struct persist *past_write(struct past *p, uint64_t now_ms, bool is_ending);
-/* is_over: it is on disk, or cannot be put there. Else it is to be written again. */
+/* is_over: the write has succeeded, or failed for good. Otherwise it is repeated. */
 void past_written(struct past *p, bool is_over);
 bool past_is_written(const struct past *p);
 /* When past_write() is due; UINT64_MAX: not before something happens */

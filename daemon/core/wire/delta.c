@@ -14,7 +14,7 @@ void delta_init(struct core *c)
 	c->wire->delta.due_ms = UINT64_MAX;
 }
 
-/* What all connections share */
+/* Frees what all connections share */
 void delta_free(struct core *c)
 {
 	ZSTD_freeCCtx(c->wire->delta.packer);

@@ -29,7 +29,7 @@ struct delta_slots {
 	uint64_t used_ms;
 };
 
-/* Of one connection */
+/* The state of one connection */
 struct delta {
 	struct delta_slots out, in;
 	uint64_t turns;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* delta_receive.c: makes a DELTA (delta.h) the packet that it stands for. */
+/* delta_receive.c: restores the packet that a DELTA (delta.h) stands for. */
 #include <errno.h>
 #include <stdlib.h>
 #include <zstd.h>
@@ -7,7 +7,8 @@
 
 #define FRAME_HAS_CHECKSUM 4 /* in the byte after the magic number: RFC 8878, 3.1.1.1.1 */
 
-/* Exactly one frame, with a checksum. libzstd would also take several, and formats from before its version 0.8. */
+/* Whether this is exactly one frame, with a checksum. libzstd would also take several, and formats from before its
+ * version 0.8. */
 static bool frame_is_plain(struct slice frame)
 {
 	struct cursor c = cursor_of(frame.p, frame.len);

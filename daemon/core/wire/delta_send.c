@@ -138,7 +138,7 @@ static bool delta_encode(struct core *c, struct delta *d, const struct packet *r
 	return true;
 }
 
-/* The session's next packet begins */
+/* Begins to stage the session's next packet */
 static void stage_packet(struct core *c, struct session *s)
 {
 	const struct slice raw = session_next(s);

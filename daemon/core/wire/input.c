@@ -22,7 +22,7 @@ void wire_free(struct core *c)
 	free(c->wire);
 }
 
-/* It may be too late for a packet to this node itself, too */
+/* Whether the packet is still current. Even one to this node itself may be out of date. */
 static bool packet_counts(const struct core *c, const struct packet *p)
 {
 	if (!packet_is_of_generation(p->type))
@@ -30,7 +30,7 @@ static bool packet_counts(const struct core *c, const struct packet *p)
 	return p->generation == c->active.generation && !parts_is_past(c, p);
 }
 
-/* After a large commit */
+/* Frees a buffer that a large commit has enlarged */
 static void loop_shrink(struct loop *l)
 {
 	if (l->size > 16U << 20) {
@@ -81,16 +81,16 @@ int core_peer_input(struct core *c, struct pnn pnn, struct slice raw)
 		return delta_input(c, n, &p);
 	s = &n->session;
 	if (p.ack >= s->next_seq)
-		return -EBADMSG; /* it has what was never sent */
+		return -EBADMSG; /* acknowledges a packet that was never sent */
 	session_acked(s, p.ack);
 	if (p.type == PACKET_ACK)
 		return CORE_TAKEN;
 	if (p.seq <= s->received_seq)
-		return CORE_TAKEN; /* sent again after a reconnect, and had already */
+		return CORE_TAKEN; /* a duplicate after a reconnect */
 	if (p.seq != s->received_seq + 1)
 		return -EBADMSG;
-	/* R1: what belongs to a generation that we have not activated yet waits, and with it all
-	 * behind it; and so does what concerns a database that is about to be attached */
+	/* R1: a packet waits, with all behind it, if its generation is not active here yet, or its database is about
+	 * to be attached */
 	if (packet_is_of_generation(p.type)) {
 		if (p.generation > c->active.generation) {
 			n->is_held = true;

@@ -21,14 +21,14 @@ struct wire_delta { /* what the connections share for differences (delta.h) */
 	struct ZSTD_CCtx_s *packer;
 	struct ZSTD_DCtx_s *unpacker;
 	uint8_t *spare;	 /* for the next packet that is restored */
-	uint64_t due_ms; /* to look for what is idle */
+	uint64_t due_ms; /* when to free idle slots */
 };
 
 struct wire {
 	struct loop loop, looping; /* filled while the other is worked off */
 	bool is_looping;
 	struct {		       /* all of them: session.c */
-		uint64_t due_ms;       /* when core_tick() has to look at them, or before */
+		uint64_t due_ms;       /* core_tick() has to check them by then */
 		bool may_be_congested; /* false: none is */
 		bool is_held_up;       /* by the records that clients have pushed: push_queue.c */
 	} sessions;
@@ -49,7 +49,7 @@ void session_commit(struct core *c, struct node *n, const struct writer *w);
 void session_acked(struct session *s, uint64_t seq);
 struct slice session_next(const struct session *s); /* the packet that begins at s->sent */
 int session_resume(struct core *c, struct node *n, uint64_t peer_received);
-void session_due(struct core *c, uint64_t ms); /* core_tick() has to look at the sessions then */
+void session_due(struct core *c, uint64_t ms); /* core_tick() has to check the sessions then */
 bool session_is_congested(const struct session *s);
 bool session_received(struct core *c, struct session *s, uint64_t seq, size_t len);
 void session_tick(struct core *c, struct node *n);

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * address_book.c: which addresses move with smbd, and which node has which. No system calls: the kernel's messages, the
+ * address_book.c: the service addresses, and which node has which. No system calls: the kernel's messages, the
  * reports of other nodes and the configuration come in, and book_settle() says what has changed.
  *
  * A node that says that it has an address makes a claim. This node's own claims follow from what its kernel says,
- * the others' come from their reports. A claim keeps its age while it lasts, and the youngest one of an address counts:
+ * the others' come from their reports. A claim keeps its age while it lasts, and the newest claim to an address wins:
  * while an address moves, the news of its arrival may overtake that of its departure.
  *
  * An address on a loopback interface does not count as here: IPaddr2 leaves it there on the nodes that do not have it
@@ -19,7 +19,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
-/* Room for one more element of an array; NULL: no memory. Arrays grow by doubling at powers of 2. */
+/* Extends an array by one element; NULL: no memory. Arrays grow by doubling at powers of 2. */
 static void *array_grow(void *array, size_t n, size_t size)
 {
 	if (n > 0 && (n & (n - 1)) != 0)
@@ -76,7 +76,7 @@ static void nic_set(struct address_link *l, const struct cib_address *a)
 	l->was_set_up = false;
 }
 
-/* What is known of an address stays, so that it is no change when the list is read again */
+/* An address keeps its state, so that reading the same list again changes nothing */
 int book_set_list(struct address_book *b, const struct cib_address *list, size_t n)
 {
 	struct book_address *new = calloc(n + 1, sizeof(*new)), *known;
@@ -154,7 +154,7 @@ static int link_set(struct address_book *b, const struct kernel_message *m)
 	return 0;
 }
 
-/* One that was in use and is looked at again has not left: its connections go on */
+/* A usable address that becomes tentative again has not left: its connections continue */
 static int local_set(struct address_book *b, const struct kernel_message *m)
 {
 	struct book_local *l = local_find(b, m->interface, &m->ip);
@@ -254,7 +254,7 @@ uint32_t book_link_references(const struct address_book *b, const char *name)
 	return n;
 }
 
-/* The interface that has it: the same as before, if that still has it; NULL: none */
+/* The interface that has the address, preferring the previous one; NULL: none */
 static const struct book_link *local_interface(const struct address_book *b,
 					       const struct ctdb_address *ip, const char *before)
 {
@@ -314,7 +314,7 @@ static void claim_drop(struct address_book *b, struct book_claim *c)
 	*c = b->claim[--b->claims];
 }
 
-/* Without memory it is tried again at the next change */
+/* Without memory the claim is tried again at the next change */
 void book_claim_no_link(struct address_book *b, const struct ctdb_address *ip,
 			const char *interface)
 {
@@ -328,7 +328,7 @@ void book_claim_no_link(struct address_book *b, const struct ctdb_address *ip,
 	}
 }
 
-/* Each is a block, so that a later release can add something to it */
+/* Each entry is a block, so that a later release can add something to it */
 static void report_one(struct writer *w, const struct book_claim *c)
 {
 	uint8_t one[ctdb_address_SIZE + 4 + KERNEL_NAME_SIZE];
@@ -388,7 +388,7 @@ struct report_list {
 	uint32_t n;
 };
 
-/* One that is missing is empty */
+/* A missing list counts as empty */
 static int list_check(struct cursor *c, struct report_list *l)
 {
 	char interface[KERNEL_NAME_SIZE];
@@ -471,7 +471,7 @@ int book_take_report(struct address_book *b, uint32_t pnn, struct slice report)
 
 /* ---- decisions ---- */
 
-/* This node's claim of an address, from what the kernel says */
+/* Updates this node's claim to an address from the kernel's state */
 static void settle_here(struct address_book *b, struct book_address *a)
 {
 	const struct book_link *link = b->is_known ? local_interface(b, &a->ip, a->here) : NULL;
@@ -519,7 +519,8 @@ static void settle_holder(const struct address_book *b, struct book_address *a)
 		a->change |= ADDRESS_MOVED;
 }
 
-/* Of addresses that move no more this node claims nothing; what others claim may be in their lists only */
+/* Drops this node's claims to addresses that have left the list. Other nodes' claims stay, because their lists may
+ * differ. */
 static void settle_dropped(struct address_book *b)
 {
 	for (size_t i = 0; i < b->claims;)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* address_book.h: the addresses that move, which node has which, and what has changed; see address_book.c */
+/* address_book.h: the service addresses, which node has which, and what has changed; see address_book.c */
 #ifndef COTDB_ADDRESS_BOOK_H
 #define COTDB_ADDRESS_BOOK_H
 
@@ -12,7 +12,7 @@
 
 enum address_change {
 	ADDRESS_ARRIVED = 1, /* to this node, or to another interface of it */
-	ADDRESS_LEFT = 2,    /* this node */
+	ADDRESS_LEFT = 2,    /* from this node */
 	ADDRESS_MOVED = 4,   /* another node has it now, or none */
 };
 
@@ -44,14 +44,14 @@ struct address_serving {
 	uint64_t retry_ms, back_off_ms; /* of one that is unwanted */
 };
 
-/* One that moves */
+/* A service address */
 struct book_address {
 	struct ctdb_address ip;
-	char resource[ADDRESS_RESOURCE_SIZE]; /* ""; it is one of the option service_addresses */
+	char resource[ADDRESS_RESOURCE_SIZE]; /* "": it comes from the option service_addresses */
 	uint32_t pnn;			      /* who has it; CORE_UNKNOWN_PNN: no node reports it */
-	uint32_t rival; /* who says so, too; CORE_UNKNOWN_PNN: nobody, as it should be */
+	uint32_t rival; /* another node that claims it; normally CORE_UNKNOWN_PNN */
 	char interface[KERNEL_NAME_SIZE]; /* of the node that has it */
-	bool is_here;			  /* also if a rival counts as the one that has it */
+	bool is_here;			  /* even if another node's claim wins */
 	char here[KERNEL_NAME_SIZE];	  /* the interface of this node */
 	unsigned int change;		/* bits of enum address_change, by the last book_settle() */
 	uint32_t before_pnn;		/* who had it before that */
@@ -92,7 +92,7 @@ struct book_node {
 	struct serving_tests tests;
 	bool has_given_up; /* some address */
 	uint64_t last_report_ms;
-	/* Of this node, compared with that one; address_serving.c's own */
+	/* How this node compares with that one; private to address_serving.c */
 	bool is_substitute;
 	enum serving_impact avoidable;
 };
@@ -119,25 +119,26 @@ struct address_book {
 void book_init(struct address_book *b, uint32_t self);
 void book_free(struct address_book *b);
 
-/* The addresses that move, all of them: each one once. 0 or -ENOMEM. */
+/* Replaces the list of service addresses, merging duplicates. 0 or -ENOMEM. */
 int book_set_list(struct address_book *b, const struct cib_address *list, size_t n);
 
-/* From the kernel. Between begin and end it lists everything, and what it does not name is gone. 0 or -ENOMEM */
+/* Input from the kernel. Between begin and end it lists everything, so what it omits is gone. 0 or -ENOMEM */
 void book_kernel_begin(struct address_book *b);
 int book_kernel(struct address_book *b, const struct kernel_message *m);
 void book_kernel_end(struct address_book *b);
 
-/* What this node has, for the others, and what another one has sent so. 0, -EBADMSG, -ENOMEM. A departed node has
- * nothing (an empty slice). */
+/* Writes this node's report for the others, or takes another node's: 0, -EBADMSG or -ENOMEM. For a departed node,
+ * pass an empty slice. */
 void book_report(const struct address_book *b, struct writer *w);
 size_t book_report_size(const struct address_book *b);
 int book_take_report(struct address_book *b, uint32_t pnn, struct slice report);
 
-/* Decides anew who has what, and sets `change` of each address. Whether anything has changed, the list included */
+/* Decides which node has each address, and sets its `change`. Returns whether anything has changed, including the
+ * list. */
 bool book_settle(struct address_book *b);
 
-/* address_link.c: decides anew, after book_settle(), which addresses are barred. others: the pnns of the other nodes
- * that are active. Returns when to call it again if nothing happens; UINT64_MAX: never. */
+/* address_link.c: decides again, after book_settle(), which addresses are excluded from this node. others: the pnns of
+ * the other nodes that are active. Returns when to call it again if nothing happens; UINT64_MAX: never. */
 #define LINK_GRACE_MS 300U
 #define LINK_HOLD_MS  5000U
 uint64_t book_links_settle(struct address_book *b, const uint32_t *others, size_t n_others,
@@ -153,30 +154,30 @@ uint64_t book_links_settle(struct address_book *b, const uint32_t *others, size_
 #define SERVING_RETRY_MAX_MS 3600000U
 void book_serving_settle(struct address_book *b, const uint32_t *others, size_t n_others,
 			 uint64_t delay_ms, uint64_t now_ms);
-/* Of another node; NULL: it has sent no tests */
+/* Another node's tests; NULL: it has sent none */
 struct book_node *book_node_find(const struct address_book *b, uint32_t pnn);
 /* Whether a test of that node fails; in any case text says why it would have given up addresses */
 #define BOOK_FAULT_SIZE (SERVING_NAME_SIZE + SERVING_WHY_SIZE)
 bool book_node_fault(const struct book_node *n, char text[BOOK_FAULT_SIZE]);
 bool book_has_fault_elsewhere(const struct address_book *b);
 
-/* This node's claim of kind CLAIM_NO_LINK, at that interface; NULL: it makes none */
+/* Sets this node's CLAIM_NO_LINK for that interface; NULL withdraws it */
 void book_claim_no_link(struct address_book *b, const struct ctdb_address *ip,
 			const char *interface);
 /* NULL: that node makes no such claim */
 struct book_claim *book_claim_find(const struct address_book *b, enum claim_kind kind, uint32_t pnn,
 				   const struct ctdb_address *ip);
 
-/* NULL: it is none of those that move */
+/* NULL: it is not a service address */
 const struct book_address *book_find(const struct address_book *b, const struct ctdb_address *ip);
 /* Whether this node has that address, of any kind and on any interface: then its connections go on */
 bool book_is_local(const struct address_book *b, const struct ctdb_address *ip);
 /* The same, on that interface */
 bool book_is_on(const struct address_book *b, const struct ctdb_address *ip, const char *interface);
-/* NULL: there is none of this name, or index */
+/* NULL: no interface has this name or index */
 const struct book_link *book_link_named(const struct address_book *b, const char *name);
 struct book_link *book_link_find(const struct address_book *b, uint32_t index);
-/* How many of the addresses that move are at an interface of this node */
+/* How many of the service addresses are at an interface of this node */
 uint32_t book_link_references(const struct address_book *b, const char *name);
 
 #endif

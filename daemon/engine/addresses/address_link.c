@@ -1,18 +1,19 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * address_link.c: which addresses are barred from this node, because its interface for them has no link. Pacemaker
+ * address_link.c: which addresses are excluded from this node, because its interface for them has no link. Pacemaker
  * learns that by a node attribute, and a location rule moves them. No system calls.
  *
- *   the link is lost, the address is elsewhere   barred at once, so that it does not come here next
- *   ... and the address is here                  barred after LINK_GRACE_MS, if another node has a link for it
- *   the link is back                             barred until it has lasted for LINK_HOLD_MS, unless no other node
+ *   the link is lost, the address is elsewhere   excluded at once, so that it does not come here next
+ *   ... and the address is here                  excluded after LINK_GRACE_MS, if another node has a link for it
+ *   the link is back                             excluded until it has lasted for LINK_HOLD_MS, unless no other node
  *                                                has the address or a link for it
  *
  * A move ends the connections of clients. So when all nodes lose their links, as when a switch restarts, each keeps what
  * it has: the grace is for the reports of the others to arrive, and their hold is this node's time to get its own link
  * back. A link that flaps costs one move.
  *
- * What is not known bars nothing. A node on which the address is banned claims to have no link for it, at no interface.
+ * What is not known excludes nothing. A node on which the address is banned claims to have no link for it, at no
+ * interface.
  */
 #include "address_book.h"
 
@@ -29,7 +30,7 @@ static bool is_in_network(const struct ctdb_address *ip, const struct book_local
 }
 
 /* IPaddr2 takes the interface of the longest route to the address (findif.sh of resource-agents), and such routes come
- * with the interfaces' own addresses. Among equals, the one from before. NULL: there is none. */
+ * with the interfaces' own addresses. Among equals, the previous one. NULL: there is none. */
 static const struct book_link *network_link(const struct address_book *b,
 					    const struct book_address *a)
 {
@@ -62,7 +63,7 @@ static const char *nic_name(const struct address_book *b, const char *nic)
 	return nic;
 }
 
-/* The last one stays if there is none now: an interface that is set down or removed takes its networks along */
+/* Keeps the previous interface if none fits now, because one that is set down or removed loses its networks */
 static void interface_choose(const struct address_book *b, struct book_address *a)
 {
 	struct address_link *l = &a->link;
@@ -76,7 +77,8 @@ static void interface_choose(const struct address_book *b, struct book_address *
 		memcpy(l->interface, link->name, sizeof(l->interface));
 }
 
-/* One that nobody has set up yet may have a link: IPaddr2 sets up the interface that it is given, as ctdbd did */
+/* An interface that nobody has set up yet may have a link: IPaddr2 sets up the interface that it is given, as ctdbd
+ * did */
 static bool is_down(const struct book_address *a, const struct book_link *link)
 {
 	if (link == NULL)
@@ -93,7 +95,7 @@ static bool has_link_elsewhere(const struct address_book *b, const struct book_a
 	return false;
 }
 
-/* When is_excluded is to follow should_exclude; UINT64_MAX: it has */
+/* Lets is_excluded follow should_exclude. Returns when that is due; UINT64_MAX: it is done */
 static uint64_t exclusion_settle(struct address_book *b, struct book_address *a,
 				 bool should_exclude, bool is_needed, uint64_t now_ms)
 {

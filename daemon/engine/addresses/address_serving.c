@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * address_serving.c: which addresses this node gives up, because it cannot serve what another node can. They are barred
- * as for a lost link. No system calls.
+ * address_serving.c: which addresses this node gives up, because it cannot serve what another node can. They are
+ * excluded as for a lost link. No system calls.
  *
  * A host is another active node that runs smbd, has a link for the address, and has not given up addresses itself.
  * daemon/common/serving_judge.c compares this node with each.
@@ -10,7 +10,7 @@
  *   take back   for SERVING_HOLD_MS this node has had no fault; or at once, if every host is worse, or if there is no
  *               host and the address is nowhere
  *
- * So the best node never gives up, and what is not known bars nothing.
+ * So the best node never gives up, and what is not known excludes nothing.
  *
  * Pacemaker may have other reasons not to place the address on a host. If it stays nowhere, this node takes it back,
  * because some shares may still work. Those reasons may end, so it tries again, less often each time.
@@ -120,9 +120,9 @@ static void move_note(const struct address_book *b, struct book_address *a, uint
 	s->is_leaving = n != NULL && n->has_given_up;
 }
 
-/* For how long a fault is borne. The grace is longer than the nodes differ in noticing a stall, or its end. A move
- * also resets the clients that could go on working, so those are spared a second one for a while; but not
- * for long if nobody gets in. */
+/* How long a fault is tolerated. The grace period exceeds the spread with which nodes notice a stall, or its end. A
+ * move also resets the clients that could go on working, so those are spared a second one for a while; but not for long
+ * if nobody gets in. */
 static uint64_t fault_delay_ms(const struct address_book *b, const struct book_address *a,
 			       enum serving_impact impact, uint64_t delay_ms, uint64_t now_ms)
 {
@@ -134,7 +134,7 @@ static uint64_t fault_delay_ms(const struct address_book *b, const struct book_a
 	return delay_ms;
 }
 
-/* Keeps *since_ms up to date */
+/* Whether a condition has held for for_ms. Keeps *since_ms up to date. */
 static bool has_lasted(uint64_t *since_ms, bool is_so, uint64_t for_ms, uint64_t now_ms)
 {
 	if (!is_so || *since_ms == 0)
@@ -173,7 +173,7 @@ void book_serving_settle(struct address_book *b, const uint32_t *others, size_t 
 	for (size_t i = 0; i < b->n; i++) {
 		struct book_address *a = &b->list[i];
 
-		/* Pacemaker does not move one that only service_addresses names */
+		/* Pacemaker does not move an address that only service_addresses names */
 		if (a->resource[0] == '\0')
 			continue;
 		move_note(b, a, now_ms);

@@ -1,19 +1,19 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * addresses.c: connects the book of addresses to the world: the option and the CIB say which ones move, the kernel what
- * this node has, and other nodes what they have. Clients are sent what has changed:
+ * addresses.c: connects the book of addresses to the engine: the option and the CIB name the service addresses, the
+ * kernel what this node has, and other nodes what they have. Clients are sent what has changed:
  *
  *   an address has left this node  RELEASE_IP: smbd ends its connections to it
  *   one has come                   TAKE_IP
- *   either, on any node            IPREALLOCATED: whoever wants to know looks again
+ *   either, on any node            IPREALLOCATED: interested clients ask again
  *
- * smbd compares the text of RELEASE_IP with its own of the connection's address, as getnameinfo() writes it, where
+ * smbd compares the text of RELEASE_IP with its own text of the connection's address, as getnameinfo() writes it, where
  * "::ffff:" is left out (release_ip() in source3/smbd/smb2_process.c of Samba 4.17 and 4.22): inet_ntop() writes the
  * same.
  *
  * Each node sends the others all that it has (COTDB_CONTROL_ADDRESSES, which has no answer; address_book.c has its
  * data) when that changes, and after each change of the members: then some may have forgotten it. A daemon of release
- * 0.1 drops it, and sends none: nobody knows where the addresses are that it has.
+ * 0.1 drops it, and sends none: so its addresses are unknown.
  */
 #include "addresses.h"
 
@@ -29,7 +29,7 @@
 #include "daemon/engine/controls/control_forward.h"
 #include "kernel_watch.h"
 
-/* An address that moves may be with two for a moment, by what is known here */
+/* During a move, two nodes may seem to have an address for a moment */
 #define DUPLICATE_SECONDS 3
 
 /* What another node was sent last, and whose report is in the book */
@@ -42,7 +42,7 @@ struct address_peer {
 struct addresses {
 	struct address_book book;
 	struct kernel_watch *watch;
-	struct cib_address *option, *cib; /* which addresses move, by whose word */
+	struct cib_address *option, *cib; /* the service addresses, by source */
 	size_t options, cibs;
 	struct address_peer peer[CORE_MAX_NODES];
 	loop_timer link_timer;
@@ -162,7 +162,7 @@ static void peers_send_report(struct engine *e)
 			peer_send_report(e, &n, status.views);
 }
 
-/* Whoever has departed, or has begun anew, has nothing */
+/* A node that has departed or restarted has no addresses */
 static void peers_forget_departed(struct engine *e)
 {
 	struct addresses *s = e->addresses;
@@ -258,7 +258,7 @@ static void links_settle(struct engine *e)
 
 /* With the first address of a subnet the kernel removes all others of it, unless promote_secondaries is on. IPaddr2 leaves
  * that to the admin; ctdbd turned it on for the interface before each removal (ip_addr_del() in ctdb/config/functions).
- * Here a removal is not known beforehand, so the setting is looked at when an address comes, and each second. */
+ * Here a removal is not known beforehand, so the setting is checked when an address comes, and each second. */
 static void secondaries_keep(struct address_book *b)
 {
 	const struct book_address *last = NULL;
@@ -291,7 +291,7 @@ static void secondaries_keep(struct address_book *b)
 
 /* ---- what has changed ---- */
 
-/* Departures first: who moves its connections elsewhere finds everything in place */
+/* Handles departures first, so that a client that moves its connections finds a consistent state */
 static void addresses_settle(struct engine *e)
 {
 	struct address_book *b = &e->addresses->book;
@@ -340,7 +340,7 @@ int addresses_take_report(struct engine *e, uint32_t pnn, struct slice data)
 	return rc;
 }
 
-/* A node that has a fault needs to hear again and again that this one works */
+/* A node with a fault needs repeated reports that this one works */
 int addresses_tested(struct engine *e, struct cursor *c)
 {
 	struct addresses *s = e->addresses;
@@ -393,7 +393,7 @@ void addresses_second(struct engine *e)
 
 /* ---- the list ---- */
 
-/* An address that both name has the resource's name */
+/* An address that is in both the CIB and the option gets the resource's name */
 static int list_renew(struct addresses *s)
 {
 	struct cib_address *all = calloc(s->cibs + s->options + 1, sizeof(*all));
@@ -491,8 +491,8 @@ void addresses_close(struct engine *e)
 	e->addresses = NULL;
 }
 
-/* smbd registers for RELEASE_IP before it reports a connection (ctdbd_register_ips() of Samba). Only the one that has
- * is sent it: thousands may report theirs while the address leaves. */
+/* smbd registers for RELEASE_IP before it reports a connection (ctdbd_register_ips() of Samba). Only the reporting
+ * process gets the message, because thousands may report connections while the address leaves. */
 void addresses_connected(struct engine *e, uint64_t client, const struct ctdb_address *ip)
 {
 	const struct addresses *s = e->addresses;

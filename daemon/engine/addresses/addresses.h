@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * addresses.h: the addresses that move between the nodes with smbd, and where each one is.
+ * addresses.h: the service addresses, which move between the nodes with smbd, and where each one is.
  *
  *   kernel_message.c  reads what the kernel says about this node's interfaces and addresses
  *   kernel_watch.c    the socket on which it says that
@@ -35,30 +35,29 @@ struct cib_address {
 int addresses_open(struct engine *e);
 void addresses_close(struct engine *e);
 
-/* All addresses of the configuration that move with smbd, each time that they may have changed; borrowed until
- * return */
+/* Takes all service addresses of the CIB, whenever they may have changed; borrowed until return */
 void addresses_from_cib(struct engine *e, const struct cib_address *list, size_t n);
 /* The option service_addresses may have changed */
 void addresses_option_changed(struct engine *e);
 /* The members may have changed */
 void addresses_status_changed(struct engine *e);
 void addresses_second(struct engine *e);
-/* What another node has said that it has (COTDB_CONTROL_ADDRESSES); 0 or -EBADMSG */
+/* Takes another node's report (COTDB_CONTROL_ADDRESSES); 0 or -EBADMSG */
 int addresses_take_report(struct engine *e, uint32_t pnn, struct slice data);
 /* IPC_WATCH_TESTS; 0 or -errno */
 int addresses_tested(struct engine *e, struct cursor *c);
 /* The mounts of the other nodes, as struct serving_mounts */
 void addresses_write_mounts(const struct engine *e, struct writer *w);
 
-/* The ports do not matter */
+/* Whether it is a service address; the port is ignored */
 bool addresses_is_movable(const struct engine *e, const struct ctdb_address *ip);
 /* Whether clients may be sent this RELEASE_IP, which makes smbd drop its connections to the address: never while this
  * node has the address, whoever sends it */
 bool addresses_may_release(const struct engine *e, struct slice text);
-/* A process of smbd, with this connection to the engine, has reported a client at this address. If that left just before
- * smbd could hear of it, it hears of it now. */
+/* An smbd process has reported a connection to this address. If the address left before the process could be
+ * notified, it is notified now. */
 void addresses_connected(struct engine *e, uint64_t client, const struct ctdb_address *ip);
-/* Whether this node has said what it has; a daemon of release 0.1 does not */
+/* Whether that node has reported its addresses; release 0.1 never does */
 bool addresses_has_report(const struct engine *e, uint32_t pnn);
 /* The data of IPC_LINKS_DOWN */
 void addresses_write_barred(const struct engine *e, struct writer *w);

@@ -3,13 +3,13 @@
  * conn_share.c: see the header.
  *
  * A client is tickled once too often rather than once too seldom: a live connection answers a tickle, and goes on. So
- * who is in doubt takes a connection for old. Only the node that came last to an address says when its old ones
- * are to be forgotten; that report may be late, and is ignored when the address has moved on.
+ * in doubt a connection counts as old. Only the node that got an address last decides when its old connections are
+ * forgotten; that report may be late, and is ignored when the address has moved on.
  *
- * Which node came last is seen differently while the address moves quickly, or when two nodes have it. So when the
+ * Nodes may disagree about who got it last while the address moves quickly, or when two nodes have it. So when the
  * holder has lost it, a node that still has it is the holder again, and tickles the clients of the other one.
  *
- * The nodes' lists of addresses that move change at different moments. So a node reports its own connections only at
+ * The nodes' lists of service addresses change at different moments. So a node reports its own connections only at
  * addresses of its own list, and keeps what others report whatever its list says.
  */
 #include "conn_share.h"
@@ -53,7 +53,7 @@ static size_t ip_len(const struct conn_place *p)
 	return p->ip.family == AF_INET ? 4 : 16;
 }
 
-/* x: NULL for CAME, TICKLED and LEFT. There is room for CHANGE_MAX. */
+/* x: NULL for ARRIVED, TICKLED and LEFT. The writer has space for CHANGE_MAX. */
 static void change_write(struct writer *w, enum conn_change change, const struct conn_place *p,
 			 const struct conn *x)
 {
@@ -102,7 +102,7 @@ static bool is_holder(const struct conns *s, const struct conn_place *p)
 	return p->holder == s->self;
 }
 
-/* It may have come on the list: until now the others have not heard of the connections here */
+/* If the address has become a service address, reports this node's connections to the others */
 static void place_share_if_listed(struct conns *s, struct conn_place *p)
 {
 	if (p->is_shared || !s->ops->is_service_address(s->world, &p->ip))
@@ -123,7 +123,7 @@ static void make_old(struct conns *s, struct conn *x)
 		s->needs_tickle = x->place->needs_tickle = true;
 }
 
-/* All that processes of that node have */
+/* Marks all open connections of that node as old */
 static void make_old_of(struct conns *s, struct conn_place *p, uint32_t pnn)
 {
 	LIST_EACH (x, &p->conns, link)
@@ -131,7 +131,7 @@ static void make_old_of(struct conns *s, struct conn_place *p, uint32_t pnn)
 			make_old(s, x);
 }
 
-/* This node is the one that counts: only its own processes' connections live */
+/* Makes this node the holder: only the connections of its own processes are alive */
 static void place_hold(struct conns *s, struct conn_place *p)
 {
 	p->holder = s->self;
@@ -141,7 +141,7 @@ static void place_hold(struct conns *s, struct conn_place *p)
 			change_queue(s, CONN_CHANGE_OPEN, p, x);
 		else
 			make_old(s, x);
-	/* also if there are none: those of a node that is late count, and the neighbours are to know */
+	/* Even without old connections: late reports may bring some, and the neighbours need the announcement */
 	s->needs_tickle = p->needs_tickle = true;
 }
 
@@ -158,7 +158,8 @@ static void place_lost(struct conns *s, struct conn_place *p, uint32_t pnn)
 
 /* ---- connections of this node ---- */
 
-/* The one that a client of the engine names. NULL: it is not known; make: then it is made, NULL: it cannot be kept */
+/* Finds the connection that a client of the engine names, or with `make` adds it. NULL: it is unknown, or cannot be
+ * added */
 static struct conn *conn_of(struct conns *s, const struct ctdb_connection *given, bool make)
 {
 	struct ctdb_connection c = *given;
@@ -220,7 +221,7 @@ void conns_added(struct conns *s, const struct ctdb_connection *c)
 {
 	struct conn *x = conn_of(s, c, true);
 
-	/* one that is just made, or was known as old: NFS connects again from the same port */
+	/* Only a new entry or an old one: NFS reconnects from the same port */
 	if (x == NULL || x->state != CONN_OLD)
 		return;
 	x->state = CONN_ADDED;
@@ -237,7 +238,7 @@ void conns_removed(struct conns *s, const struct ctdb_connection *c)
 	conn_free(&s->table, x);
 }
 
-/* ---- addresses that move ---- */
+/* ---- service addresses ---- */
 
 void conns_arrived(struct conns *s, const struct ctdb_address *ip, const char *interface)
 {
@@ -283,7 +284,7 @@ void conns_tickled(struct conns *s, const struct ctdb_address *ip)
 {
 	struct conn_place *p = conn_place_find(&s->table, ip, false);
 
-	/* others may have become old meanwhile: then it begins again */
+	/* More connections may have become old meanwhile; then tickling starts again */
 	if (p == NULL || !is_holder(s, p) || p->needs_tickle)
 		return;
 	p->is_tickling = false;
@@ -315,7 +316,8 @@ static void snapshot_add(struct snapshot *a, enum conn_change change, const stru
 	change_write(&a->w, change, p, x);
 }
 
-/* Nobody but this node knows of its own. What is old each node sends: one alone may go meanwhile. */
+/* Sends this node's own connections, which only it knows, and all old ones. Every node sends the old ones, because a
+ * single sender might fail meanwhile. */
 void conns_node_back(struct conns *s, uint32_t pnn)
 {
 	struct snapshot a = { .s = s, .pnn = pnn };
@@ -333,8 +335,8 @@ void conns_node_back(struct conns *s, uint32_t pnn)
 		s->ops->send(s->world, pnn, slice_of(a.w.p, a.w.len));
 }
 
-/* An address has come to another node. If this one has not heard yet that it has left, the connections of its processes
- * stay theirs until conns_left(). */
+/* An address has arrived on another node. If this node has not seen it leave yet, its processes keep their
+ * connections until conns_left(). */
 static void take_arrived(struct conns *s, uint32_t from, struct conn_place *p)
 {
 	p->holder = from;
@@ -349,12 +351,12 @@ static void take_open(struct conns *s, uint32_t from, struct conn *x)
 	x->state = CONN_OPEN;
 	x->owner = 0;
 	x->from = from;
-	/* it has had the address until now, and this report is late */
+	/* A late report from the previous holder */
 	if (is_holder(s, x->place) && x->place->is_tickling)
 		make_old(s, x);
 }
 
-/* x: NULL if it is not known */
+/* Applies another node's change of one connection */
 static void take_change(struct conns *s, uint32_t from, enum conn_change change,
 			struct conn_place *p, const struct ctdb_connection *c)
 {
@@ -436,8 +438,8 @@ int conns_received(struct conns *s, uint32_t from, struct slice message)
 
 /* ---- each second ---- */
 
-/* It is off the list. Nobody will say when it leaves, and this node must not announce it then. The others will not hear
- * when its connections end: for them these are old, and are forgotten in time. */
+/* The address has left the list. Its departure will not be reported, and this node must not announce it after that.
+ * The other nodes will not learn when its connections end, so they treat them as old, and forget them in time. */
 static void place_unshare(struct conns *s, struct conn_place *p)
 {
 	place_leave(s, p);

@@ -7,7 +7,7 @@
  *   conns_opened    a process of Samba here serves it           OPEN
  *   conns_ended     it ended while the address is here          ENDED: all forget it
  *                   it ended because the address has left       nothing: it stays, and is old
- *   conns_arrived      the address is here: those of others, and   CAME: theirs are old, too;
+ *   conns_arrived   the address is here: those of others, and   ARRIVED: theirs are old, too;
  *                   those that no process has, are old          OPEN for those that processes here have
  *   conns_left      the address has left                        LEFT: those of this node are old
  *   conns_tickled   all old ones of the address were tickled    TICKLED: all forget them
@@ -15,7 +15,7 @@
  *   conns_node_back                                             to that node: all of its own, and all old ones
  *
  * A message is a list of changes, in their order:
- *   u8 enum conn_change, u8 4 or 6, our address (4 or 16 bytes); but for CAME, TICKLED and LEFT also
+ *   u8 enum conn_change, u8 4 or 6, our address (4 or 16 bytes); but for ARRIVED, TICKLED and LEFT also
  *   the client's address, u16 the client's port, u16 ours
  */
 #ifndef COTDB_CONN_SHARE_H
@@ -31,17 +31,17 @@ enum conn_change {
 	CONN_CHANGE_ENDED = 2,
 	CONN_CHANGE_OLD = 3,
 	CONN_CHANGE_ADDED = 4,
-	CONN_CHANGE_REMOVED = 5, /* whosever it is */
+	CONN_CHANGE_REMOVED = 5, /* whichever node has it */
 	CONN_CHANGE_ARRIVED = 6,
 	CONN_CHANGE_TICKLED = 7,
 	CONN_CHANGE_LEFT = 8,
 };
 
 struct conn_ops {
-	/* To that node, or all others. data is lent until return. */
+	/* Sends to that node, or all others. data is lent until return. */
 	void (*send)(void *world, uint32_t pnn, struct slice data);
 	bool (*is_service_address)(void *world, const struct ctdb_address *ip);
-	/* The address is here, and its old connections are to be tickled, all of them anew; conns_tickled() follows */
+	/* The address is here, and its old connections are to be tickled, all of them again; conns_tickled() follows */
 	void (*tickle)(void *world, const struct ctdb_address *ip, const char *interface);
 };
 
@@ -51,7 +51,7 @@ struct conns {
 	const struct conn_ops *ops;
 	void *world;
 	uint32_t self;
-	bool needs_tickle; /* some place does */
+	bool needs_tickle; /* for some address */
 	size_t news_len;
 	uint8_t news[CONN_MESSAGE_MAX]; /* for all others; conns_flush() sends it */
 };
@@ -64,7 +64,7 @@ void conns_free(struct conns *s);
  * is ignored. */
 void conns_opened(struct conns *s, uint64_t owner, const struct ctdb_connection *c);
 void conns_ended(struct conns *s, uint64_t owner, const struct ctdb_connection *c);
-/* Another process here has it, and says so itself, before or after this */
+/* The connection has passed to another process on this node, which reports it itself, before or after this call */
 void conns_passed(struct conns *s, uint64_t owner, const struct ctdb_connection *c);
 /* ctdb addtickle, ctdb deltickle */
 void conns_added(struct conns *s, const struct ctdb_connection *c);
@@ -76,11 +76,12 @@ void conns_tickled(struct conns *s, const struct ctdb_address *ip);
 
 void conns_node_gone(struct conns *s, uint32_t pnn);
 void conns_node_back(struct conns *s, uint32_t pnn);
-/* From another node. -EBADMSG: what was read before that counts */
+/* Takes another node's message. After -EBADMSG, the changes before the error still apply. */
 int conns_received(struct conns *s, uint32_t from, struct slice message);
 
-/* Each second: addresses may have become movable, or are no more. Old connections of an address that comes nowhere are forgotten after
- * two hours: by then Linux's keepalive has told the client (net.ipv4.tcp_keepalive_time). */
+/* Call each second: follows changes of the list of service addresses. Old connections of an address that no node
+ * takes are forgotten after two hours, when Linux's keepalive has ended them on the client
+ * (net.ipv4.tcp_keepalive_time). */
 void conns_tick(struct conns *s);
 /* Whether conns_flush() has something to do */
 bool conns_has_news(const struct conns *s);
@@ -88,7 +89,7 @@ bool conns_has_news(const struct conns *s);
 void conns_flush(struct conns *s);
 
 size_t conns_count(const struct conns *s, const struct ctdb_address *ip);
-/* Those of an address, in no order. f must not change them. */
+/* Calls f for each connection of an address, in any order. f must not change them. */
 void conns_each(const struct conns *s, const struct ctdb_address *ip,
 		void (*f)(void *arg, const struct ctdb_connection *c, enum conn_state state),
 		void *arg);

@@ -16,8 +16,7 @@
 int conn_table_open(struct conn_table *t, uint64_t seed)
 {
 	*t = (struct conn_table){ .seed = seed };
-	t->bucket =
-	    calloc(CONN_BUCKETS, sizeof(*t->bucket)); /* pages that nothing is in take no memory */
+	t->bucket = calloc(CONN_BUCKETS, sizeof(*t->bucket)); /* untouched pages take no memory */
 	return t->bucket != NULL ? 0 : -ENOMEM;
 }
 

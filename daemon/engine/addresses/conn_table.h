@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * conn_table.h: the TCP connections of clients at addresses that move: found by address and client without a search,
+ * conn_table.h: the TCP connections of clients at service addresses: found by address and client without a search,
  * and listed by address. conn_share.h says what happens to them.
  */
 #ifndef COTDB_CONN_TABLE_H
@@ -10,16 +10,16 @@
 #include "daemon/common/list.h"
 #include "lib/payload.h"
 
-/* One takes 96 bytes: 10 MB at the most */
+/* A connection takes 96 bytes, so 10 MB at most */
 #define CONN_MAX 100000U
-/* Our addresses: more than the CIB may have that move (pacemaker_addresses.c). Each change looks through them. */
+/* The limit on server addresses, above that on the CIB's (pacemaker_addresses.c). Each change searches them. */
 #define CONN_PLACES_MAX 1024U
 #define CONN_NO_NODE	UINT32_MAX
 
 enum conn_state {
 	CONN_OPEN,  /* a process of Samba on node `from` serves it */
 	CONN_OLD,   /* the address has left that node: the next holder tickles its client */
-	CONN_ADDED, /* by `ctdb addtickle`: it is no process's, and is old when the address moves */
+	CONN_ADDED, /* by `ctdb addtickle`: no process has it, and a move makes it old */
 };
 
 struct conn {
@@ -39,17 +39,17 @@ LIST_HEAD(conn_list, conn);
 struct conn_place {
 	LIST_ENTRY(conn_place) link;
 	struct ctdb_address ip; /* without port */
-	char interface[16];	/* where it came to this node last; "": it never did */
+	char interface[16];	/* where this node last had it; "": never */
 	uint32_t number;
 	struct conn_list conns;
 	size_t n;
-	uint32_t holder;   /* the node that said last that it came there */
+	uint32_t holder;   /* the node that last reported its arrival */
 	bool is_shared;	   /* it is on this node's list: others know of its connections here */
 	bool is_here;	   /* this node has it, also if another one counts as the holder */
 	bool has_left;	   /* this node */
 	bool needs_tickle; /* it is here, and some are old */
 	bool is_tickling;
-	uint32_t quiet_s; /* since the last one became old */
+	uint32_t quiet_s; /* since a connection last became old */
 };
 
 struct conn_table {
@@ -65,16 +65,16 @@ struct conn_table {
 int conn_table_open(struct conn_table *t, uint64_t seed);
 void conn_table_close(struct conn_table *t);
 
-/* IPv4 in IPv6 as IPv4, and both of one family; false: they are not */
+/* Converts IPv4-mapped addresses to IPv4. Returns whether both ends have one family. */
 bool conn_normal(struct ctdb_connection *c);
 
-/* NULL: none is known; make: then it is made, NULL: there are too many */
+/* Finds an address, or with `make` adds it. NULL: it is unknown, or there are too many */
 struct conn_place *conn_place_find(struct conn_table *t, const struct ctdb_address *ip, bool make);
 
-/* Forgets addresses that do not move, and have neither connections nor a holder */
+/* Forgets addresses that are not service addresses, and have neither connections nor a holder */
 void conn_places_tidy(struct conn_table *t);
 
-/* c is normal, and its server is the place's address. One that is made is old. NULL: none, or too many */
+/* c is normalized, and its server is p's address. A new entry starts as CONN_OLD. NULL: not found, or too many */
 struct conn *conn_find(const struct conn_table *t, const struct conn_place *p,
 		       const struct ctdb_connection *c);
 struct conn *conn_make(struct conn_table *t, struct conn_place *p, const struct ctdb_connection *c);

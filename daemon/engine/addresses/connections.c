@@ -174,7 +174,7 @@ void connections_node_changed(struct engine *e)
 			continue;
 		if (before != 0)
 			conns_node_gone(s->conns, i);
-		/* what the others are sent next is in what it is sent now */
+		/* Its snapshot includes the changes that are still queued for the others */
 		s->boot_id[i] = now[i];
 		if (now[i] != 0)
 			conns_node_back(s->conns, i);
@@ -244,7 +244,7 @@ bool connections_announce(struct engine *e, const struct ctdb_address *ip, const
 
 	if (b == NULL || !book_is_on(b, ip, interface))
 		return false;
-	if (!tickle_is_running(t, ip)) /* that one announces it, too */
+	if (!tickle_is_running(t, ip)) /* a running tickle announces it too */
 		tickle_begin(t, ip, interface, NULL, 0);
 	return true;
 }

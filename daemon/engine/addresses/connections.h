@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * connections.h: which TCP connections clients have with Samba at addresses that move, on all nodes; and what becomes
+ * connections.h: which TCP connections clients have with Samba at service addresses, on all nodes; and what becomes
  * of them when an address moves. conn_share.h has the rules, tickle.h the packets.
  */
 #ifndef COTDB_CONNECTIONS_H
@@ -24,7 +24,7 @@ void connections_address_left(struct engine *e, const struct ctdb_address *ip);
 void connections_node_changed(struct engine *e);
 size_t connections_count(const struct engine *e, const struct ctdb_address *ip);
 
-/* From now on the connections of Samba's processes, by the id of the process's connection here (struct client) */
+/* The connections of Samba's processes. client: the id of the process's connection to the engine */
 void connections_opened(struct engine *e, uint64_t client, const struct ctdb_connection *c);
 void connections_ended(struct engine *e, uint64_t client, const struct ctdb_connection *c);
 void connections_passed(struct engine *e, uint64_t client, const struct ctdb_connection *c);
@@ -36,7 +36,7 @@ void connections_each(const struct engine *e, const struct ctdb_address *ip,
 		      void *arg);
 /* COTDB_CONTROL_CONNECTIONS; -EBADMSG */
 int connections_received(struct engine *e, uint32_t from, struct slice message);
-/* Tells the neighbours where this address is; false: it is not on this interface */
+/* Announces the address to the neighbours; false: it is not on this interface */
 bool connections_announce(struct engine *e, const struct ctdb_address *ip, const char *interface);
 void connections_second(struct engine *e);
 

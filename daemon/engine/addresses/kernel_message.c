@@ -63,7 +63,7 @@ static int link_read(struct cursor *c, struct kernel_message *m)
 	if (cursor_u8(c, &family) || cursor_u8(c, &zero) || cursor_u16(c, &type) ||
 	    cursor_u32(c, &m->interface) || cursor_u32(c, &flags) || cursor_u32(c, &change))
 		return -EBADMSG;
-	if (family != AF_UNSPEC) /* of a bridge: about the interface's place in it */
+	if (family != AF_UNSPEC) /* from a bridge, about one of its ports */
 		m->kind = KERNEL_OTHER;
 	/* IFF_RUNNING is the operational state, which a VLAN takes from the interface below it, and a bond or a bridge
 	 * from its ports (Linux's Documentation/networking/operstates.rst) */

@@ -7,20 +7,20 @@
 
 #define KERNEL_NAME_SIZE 18 /* of an interface, as in struct ctdb_iface; the kernel's are shorter */
 
-/* The first alternative names of an interface. They may be long, and are cut where the nic of a resource is. */
+/* The first alternative names of an interface. They may be long, and are cut to the same length as a resource's nic. */
 #define KERNEL_ALTERNATIVES 8
 struct kernel_alternatives {
 	char name[KERNEL_ALTERNATIVES][KERNEL_NAME_SIZE - 1];
 };
 
 enum kernel_kind {
-	KERNEL_OTHER, /* something that is not asked about here */
+	KERNEL_OTHER, /* a message of no interest */
 	KERNEL_LINK,  /* an interface is there, or has changed */
 	KERNEL_LINK_GONE,
 	KERNEL_ADDRESS, /* an address is there, or has changed */
 	KERNEL_ADDRESS_GONE,
-	KERNEL_DONE,  /* the last one of a list that was asked for */
-	KERNEL_FAILED /* instead of it */
+	KERNEL_DONE,  /* the end of a requested list */
+	KERNEL_FAILED /* an error instead of that end */
 };
 
 struct kernel_message {
@@ -36,14 +36,14 @@ struct kernel_message {
 	bool is_loopback;
 	struct ctdb_address ip; /* without port */
 	uint8_t prefix_bits;
-	bool is_tentative; /* IPv6 still looks whether another machine has it */
-	bool is_duplicate; /* ... and one has */
+	bool is_tentative; /* IPv6 is still checking for duplicates */
+	bool is_duplicate; /* ... and has found one */
 };
 
-/* The next message of what one recv() has brought. 1: there is one; 0: there are no more; -EBADMSG */
+/* Parses the next message from one recv(). 1: there is one; 0: there are no more; -EBADMSG */
 int kernel_message_next(struct cursor *c, struct kernel_message *m);
 
-/* A question for a list, of interfaces or of addresses: its bytes, and their number */
+/* Writes a request for the list of interfaces or of addresses; returns its length */
 #define KERNEL_QUESTION_SIZE 32
 size_t kernel_question(uint8_t question[KERNEL_QUESTION_SIZE], bool is_about_links, uint32_t seq);
 

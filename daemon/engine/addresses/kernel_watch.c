@@ -3,10 +3,10 @@
  * kernel_watch.c: the netlink socket on which the kernel reports each change of this node's interfaces and addresses.
  *
  * At first everything is listed: interfaces, then addresses, since only one list can be read at a time. Lists and
- * reports come through one queue, in the order in which they were true, so whatever comes last of an address counts.
+ * reports come through one queue, in the order in which they were true, so the last message about an address counts.
  *
- * When anything was missed, the socket is given up, and everything is listed anew on another. The old one is of no use:
- * its queue has reports from before the loss, whose sequel may be what was lost, and until that queue is empty the
+ * When anything was missed, the socket is given up, and everything is listed again on another. The old one is of no
+ * use: its queue has reports from before the loss, whose sequel may be what was lost, and until that queue is empty the
  * kernel drops further reports without a second ENOBUFS (netlink_overrun() of Linux).
  */
 #include "kernel_watch.h"
@@ -70,7 +70,7 @@ static int watch_begin(struct kernel_watch *w)
 	w->fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
 	if (w->fd < 0)
 		return -errno;
-	/* without the right to more, the usual size has to do */
+	/* Without the privilege to force it, the usual limit has to do */
 	if (setsockopt(w->fd, SOL_SOCKET, SO_RCVBUFFORCE, &bytes, sizeof(bytes)) != 0)
 		(void)setsockopt(w->fd, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof(bytes));
 	book_kernel_begin(w->book);

@@ -8,11 +8,11 @@
 
 struct kernel_watch;
 
-/* Reads what this node has into the book, from now on; changed(data) follows each time that the book is whole again. 0
- * or -errno; *watch is the caller's to close. */
+/* Keeps the book up to date with this node's interfaces and addresses. Calls changed(data) whenever the book is
+ * complete again. 0 or -errno; the caller closes *watch. */
 int kernel_watch_open(struct loop *l, struct address_book *b, loop_due changed, void *data,
 		      struct kernel_watch **watch);
-/* Each second: asks again what has failed */
+/* Call each second: retries after a failure */
 void kernel_watch_second(struct kernel_watch *w);
 /* NULL is fine */
 void kernel_watch_close(struct kernel_watch *w);

@@ -4,8 +4,8 @@
  *
  * A tickle is a TCP segment from our address and port to the client's, with the flag ACK and a sequence number that the
  * client does not expect. It answers with the numbers that it does expect, our kernel has no such connection and
- * answers that with RST, and its number is right: so the client's connection ends at once. A client of which nothing is
- * sent would else notice after minutes, one that is writing after its next retransmission.
+ * answers that with RST, and its number is right: so the client's connection ends at once. An idle client would
+ * otherwise notice after minutes, one that is writing after its next retransmission.
  *
  * What Linux does as the client (the functions are in its net/ipv4; measured with 6.18. RFC 9293, 3.10.7.4, asks the
  * first of all systems):
@@ -19,13 +19,13 @@
  * Hence the times: the first rounds are for tickles that are lost on their way to the client, as when its port of a
  * switch is not known yet; and soon after the 500 ms of each of them there is another one, for answers that are lost.
  *
- * Before each round the neighbours are told the address's place, so that the answers come here: by an ARP request and
+ * Before each round the address is announced to the neighbours, so that the answers come here: by an ARP request and
  * an ARP reply, because some systems take only one of them, or an IPv6 neighbour advertisement.
  *
  * A packet counts against its socket's buffer until it has left, and the buffer holds about 300. One for a machine on the
  * link that is switched off stays for 3 s, until the kernel gives up asking for its MAC address: longer than all rounds.
- * So nobody waits for room. A full socket is closed, which takes none of its packets back, and a new one goes on. The
- * pause after that is for a link that is merely slow: 100 Mbit/s carry a buffer's packets in that time.
+ * So nobody waits for buffer space. A full socket is closed, which takes none of its packets back, and a new one goes
+ * on. The pause after that is for a link that is merely slow: 100 Mbit/s carry a buffer's packets in that time.
  */
 #include "tickle.h"
 
@@ -59,7 +59,7 @@ struct job {
 	char interface[IFNAMSIZ];
 	struct ctdb_connection *list;
 	size_t n, at, failed;
-	int fd; /* -1: none may be opened */
+	int fd; /* -1: no socket could be opened */
 	size_t round;
 	bool is_announced; /* in this round */
 	uint64_t begin_ms;
@@ -86,7 +86,7 @@ struct tickle *tickle_new(struct engine *e, void (*done)(void *data, const struc
 
 /* ---- sockets ---- */
 
-/* -1: the log says so the first time */
+/* Returns -1 on failure, and logs the first one */
 static int socket_open(struct tickle *t, int family, int kind, int protocol)
 {
 	int fd = socket(family, kind | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol);
@@ -118,8 +118,8 @@ static socklen_t address_of(struct sockaddr_storage *to, const struct ctdb_addre
 	return sizeof(*in6);
 }
 
-/* For packets with their IP header (raw(7), IPPROTO_RAW), which never receives any. It is bound to the address, so that
- * the routes of this address are taken if they are special. */
+/* A socket for packets with their IP header (raw(7), IPPROTO_RAW), which never receives any. It is bound to the
+ * address, so that the routes of this address are taken if they are special. */
 static int tickle_socket(struct tickle *t, const struct ctdb_address *ip, const char *interface)
 {
 	int fd = socket_open(t, ip->family, SOCK_RAW, IPPROTO_RAW);
@@ -148,8 +148,8 @@ static void packet_send(int fd, int index, uint16_t protocol, const uint8_t to[P
 		log_debug("cannot announce a service address | error=%s", strerror(errno));
 }
 
-/* Its place in the network: nothing on an interface that has no ARP, as lo; and nothing on InfiniBand, whose ARP has
- * other packets */
+/* Announces the address to the neighbours. Skips an interface without ARP, such as lo, and InfiniBand, whose ARP
+ * packets differ. */
 static void announce(struct tickle *t, const struct ctdb_address *ip, const char *interface)
 {
 	static const uint8_t all[PACKET_MAC] = { 0xFF, 0xFF, 0xFF, 0xFF, 0xFF, 0xFF };
@@ -186,7 +186,7 @@ out:
 
 /* ---- rounds ---- */
 
-/* To the client at job->at */
+/* Tickles the client at job->at */
 static int job_send_one(const struct job *job)
 {
 	const struct ctdb_connection *c = &job->list[job->at];
@@ -200,7 +200,7 @@ static int job_send_one(const struct job *job)
 	return 0;
 }
 
-/* The clients from job->at on, as many as have their turn; how long to wait before the next ones */
+/* Tickles a batch of clients from job->at on. Returns the pause before the next batch. */
 static uint32_t job_send(struct job *job)
 {
 	size_t end = job->n - job->at > TICKLES_PER_TURN ? job->at + TICKLES_PER_TURN : job->n;
@@ -246,7 +246,7 @@ static void job_done(struct job *job)
 	t->done(t->data, &ip);
 }
 
-/* One turn; how long until the next one, -1: it was the last */
+/* Runs one turn. Returns the time until the next, or -1 after the last. */
 static int64_t job_turn(struct job *job)
 {
 	uint64_t due, now;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * tickle.h: the packets that an address needs when it has come to this node: its new place, to the neighbours, and a
- * tickle to each client of the node that had it, which makes the client connect again at once.
+ * tickle.h: the packets to send when an address arrives on this node: an announcement to the neighbours, and a
+ * tickle ACK to each client of the previous node, which makes it reconnect at once.
  */
 #ifndef COTDB_TICKLE_H
 #define COTDB_TICKLE_H
@@ -16,11 +16,11 @@ struct tickle *tickle_new(struct engine *e, void (*done)(void *data, const struc
 			  void *data);
 void tickle_free(struct tickle *t);
 
-/* Begins at once, and goes on for two seconds. What still runs for this address ends, without done(). Takes the
- * connections, which malloc() made; NULL: none */
+/* Starts tickling at once, for two seconds. An earlier run for this address ends without done(). Takes
+ * `connections`, which is from malloc(), or NULL. */
 void tickle_begin(struct tickle *t, const struct ctdb_address *ip, const char *interface,
 		  struct ctdb_connection *connections, size_t n);
-/* The address is here no longer */
+/* Stops tickling, because the address has left */
 void tickle_end(struct tickle *t, const struct ctdb_address *ip);
 bool tickle_is_running(const struct tickle *t, const struct ctdb_address *ip);
 

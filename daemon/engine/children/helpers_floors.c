@@ -12,7 +12,7 @@
 #include "daemon/common/state_file.h"
 
 #define PART_BYTES (IPC_MAX - 256U - 2U * CORE_MAX_NODES) /* leaves space for the members */
-#define DEATHS_MAX 7 /* so often the process may be found missing while one table is written */
+#define DEATHS_MAX 7 /* how often the process may die while one table is written */
 
 static void *table_alloc(size_t size)
 {
@@ -46,7 +46,7 @@ void helpers_floors_load(struct engine *e)
 	file_load(e, MEMBERS_FILE, core_members_found, "it is rebuilt from what the nodes know");
 }
 
-/* The queue has room for any table. If the process has ended, the next one is sent all of it. */
+/* The queue can hold any table. If the process has ended, the next one is sent all of it. */
 static void floors_send(struct helper *h)
 {
 	const struct floors_file *f = &h->engine->helpers->floors;

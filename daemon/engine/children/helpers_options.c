@@ -7,7 +7,7 @@
 #include "daemon/common/log.h"
 #include "daemon/common/options_reload.h"
 
-/* One that does not run gets them with its command line */
+/* A helper that is not running gets them on its command line */
 static void helper_send_options(struct helper *h, const struct writer *w)
 {
 	int rc =

@@ -6,7 +6,7 @@
 #include "daemon/common/log.h"
 #include "daemon/engine/addresses/addresses.h"
 
-#define SILENT_TIMES 3 /* hang_timeout: then it is killed */
+#define SILENT_TIMES 3 /* times hang_timeout, and cotdb-watch is killed */
 #define STALL_MS     1000U
 
 /* A number that changes with the content of that database */
@@ -31,7 +31,7 @@ static bool is_stalled(const struct engine *e, const struct core_status *status)
 	       ms_since(monotonic_ms(), calls.oldest_ms) >= STALL_MS;
 }
 
-/* Each one has all that there is to know, so one that does not fit the queue is not missed */
+/* Each message carries the full state, so dropping one is harmless */
 static void state_send(struct helper *h)
 {
 	const struct engine *e = h->engine;

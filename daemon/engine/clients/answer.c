@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * answer.c: what becomes of a request that has failed. Samba takes most errors for an answer: no lock, no such record,
- * none of them. So its processes get what answer.def says. The two functions that write an error to a client,
- * call_fail() and control_fail(), ask here first.
+ * answer.c: what becomes of a request that has failed. Samba reads most errors as "not locked", "not found" or an empty
+ * list. So its processes get what answer.def says. The two functions that write an error to a client, call_fail() and
+ * control_fail(), ask here first.
  *
  * A process of Samba registers SAMBA_PROCESS on its first connection (messaging_ctdb_init()). Those that it opens for
  * asynchronous calls and for each traverse are known by its pid. Before it has registered it uses no database but
@@ -67,7 +67,7 @@ enum answer_action answer_decide(struct client *cl, uint32_t reqid, enum answer_
 		return action;
 	if (action == ACTION_RETRY && retry_later(cl, reqid, cause, text))
 		return action;
-	/* also one that should wait, and could not be kept */
+	/* This includes a request that should be retried, but could not be kept */
 	answer_disconnect(cl, action == ACTION_DISCONNECT ? cause : ANSWER_OTHER, text);
 	return ACTION_DISCONNECT;
 }

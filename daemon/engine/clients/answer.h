@@ -33,7 +33,7 @@ enum answer_action answer_action(const struct client *cl, enum answer_cause caus
  * to the caller, which sends them. text is borrowed until return. */
 enum answer_action answer_decide(struct client *cl, uint32_t reqid, enum answer_cause cause,
 				 const char *text);
-/* For a failure that no reply could report, to any client; the row has to say DISCONNECT */
+/* Disconnects any kind of client after a failure that no reply could report; the row has to say DISCONNECT */
 void answer_disconnect(struct client *cl, enum answer_cause cause, const char *text);
 
 #endif

@@ -44,7 +44,7 @@ static bool is_awaited(const struct client *cl, uint32_t pnn)
 	       (is_out || cl->moved_to != STANDBY_BANNED);
 }
 
-/* CORE_UNKNOWN_PNN: the run is over */
+/* A node that the takeover run still waits for; CORE_UNKNOWN_PNN: none */
 static uint32_t awaited_find(const struct client *cl)
 {
 	for (uint32_t pnn = 0; pnn < CORE_MAX_NODES; pnn++)

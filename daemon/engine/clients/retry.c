@@ -20,7 +20,7 @@ static struct retry *retry_find(const struct client *cl, uint32_t reqid)
 	return NULL;
 }
 
-/* NULL: there is no need, or no memory */
+/* NULL: the request is kept already, or there is no memory */
 static struct retry *retry_add(struct client *cl, uint32_t reqid, uint32_t db_id,
 			       struct slice bytes)
 {
@@ -132,7 +132,7 @@ void retry_end(struct client *cl, uint32_t reqid)
 		retries_drop_ended(cl);
 }
 
-/* An attempt may answer any of them at once, and reads the bytes of its own until it returns */
+/* An attempt may answer any kept request at once, and uses its own request's bytes until it returns */
 static void retries_run(struct client *cl, bool is_view_only)
 {
 	cl->is_retrying = true;

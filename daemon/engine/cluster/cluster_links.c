@@ -96,7 +96,7 @@ static int links_open(struct cluster *c)
 	return 0;
 }
 
-/* Whether it is connected now; one of which corosync says nothing is taken to be */
+/* Tracks a link, and returns whether it is connected. A link without a state in corosync counts as connected. */
 static bool link_watch(struct cluster *c, const struct cluster_node *node, uint32_t link)
 {
 	char key[CMAP_KEYNAME_MAXLEN + 1];
@@ -127,8 +127,8 @@ static void node_watch(struct cluster *c, const struct cluster_node *node)
 			c->links_down[node->pnn] &= (uint8_t) ~(1U << i);
 }
 
-/* All is watched anew: corosync would compare a link that was removed and added again with the last state of the old
- * one (stats_trigger_trackers()), and might never report that it is connected */
+/* Renews all trackers. Otherwise corosync would compare a link that was removed and added again with the last state of
+ * the old one (stats_trigger_trackers()), and might never report that it is connected */
 void cluster_links_read(struct cluster *c)
 {
 	cluster_links_close(c);

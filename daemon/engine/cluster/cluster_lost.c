@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* cluster_lost.c: what corosync answers when it does not do what it was asked for */
+/* cluster_lost.c: handles the errors of corosync's calls */
 #include "cluster_private.h"
 
 #include <errno.h>

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * control_addresses.c: questions about the addresses that move with smbd, which CTDB calls public. smbd leaves them out
+ * control_addresses.c: questions about the service addresses, which CTDB calls public. smbd leaves them out
  * of what it offers for multichannel, and Samba's witness service lists them.
  *
- * Whoever wants to move one is refused: that is Pacemaker's. `ctdb moveip` sends RELEASE_IP to the nodes that are to
- * lose the address and TAKEOVER_IP to the one that is to get it; neither has any effect here, so that no connection ends
- * because of them.
+ * Requests to move one are refused, because that is Pacemaker's job. `ctdb moveip` sends RELEASE_IP to the nodes that
+ * are to lose the address and TAKEOVER_IP to the one that is to get it; neither has any effect here, so that no
+ * connection ends because of them.
  */
 #include "control_handlers.h"
 
@@ -23,8 +23,8 @@ static const struct address_book *book_or_refuse(struct control_request *r,
 	return b;
 }
 
-/* "Available" in ctdbd are those that the node could have. Which nodes could is Pacemaker's decision, so here they are
- * those that some node has. */
+/* In ctdbd, "available" addresses are those that the node could have. Which nodes could is Pacemaker's decision, so
+ * here they are those that some node has. */
 int32_t control_get_public_ips(struct control_request *r, struct control_answer *a)
 {
 	const struct address_book *b = book_or_refuse(r, a);
@@ -54,7 +54,7 @@ static struct ctdb_iface iface_of(const struct address_book *b, const struct boo
 	return iface;
 }
 
-/* With the interface that has it on this node. On other nodes it has none: which one Pacemaker would take is not known. */
+/* Names an interface only if this node has the address: which one Pacemaker would choose is not known. */
 int32_t control_get_public_ip_info(struct control_request *r, struct control_answer *a)
 {
 	const struct address_book *b = book_or_refuse(r, a);
@@ -86,7 +86,7 @@ int32_t control_get_public_ip_info(struct control_request *r, struct control_ans
 	return 0;
 }
 
-/* Whether the address is the first that waits for the link of an interface that has none of them */
+/* Whether this is the first address that waits for the link of an interface without service addresses */
 static bool is_first_waiting(const struct address_book *b, size_t i)
 {
 	const struct address_link *l = &b->list[i].link;
@@ -99,8 +99,8 @@ static bool is_first_waiting(const struct address_book *b, size_t i)
 	return book_link_references(b, l->interface) == 0;
 }
 
-/* Those that have such an address now, and those that would need a link to get one: `ctdb status` shows the node as
- * PARTIALLYONLINE while one of them has none */
+/* Lists the interfaces that have a service address, and those that need a link to get one. `ctdb status` shows the
+ * node as PARTIALLYONLINE while any of them is down. */
 int32_t control_get_ifaces(struct control_request *r, struct control_answer *a)
 {
 	const struct address_book *b = book_or_refuse(r, a);

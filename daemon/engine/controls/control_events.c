@@ -23,7 +23,7 @@ static void log_add(json *to)
 	char *text = log_recorder_text();
 	struct utsname system = { 0 };
 
-	/* Escaped, they might not fit the answer */
+	/* Escaped control characters might not fit the answer */
 	for (char *c = text; c != NULL && *c != '\0'; c++)
 		if ((unsigned char)*c < ' ' && *c != '\n')
 			*c = '?';

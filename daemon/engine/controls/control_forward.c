@@ -38,7 +38,7 @@ uint64_t member_boot_id(struct engine *e, uint32_t pnn)
 	return 0;
 }
 
-/* Room for a packet to another node, or NULL */
+/* A buffer for a packet to another node, or NULL */
 static uint8_t *forward_buffer(struct control_state *state, size_t size)
 {
 	if (size > state->forward_size) {
@@ -58,7 +58,7 @@ static int forward_ask(struct clients *s, uint32_t pnn, uint64_t ticket,
 	size_t size = FORWARD_FIXED + m->data.len;
 	uint8_t *p;
 
-	/* No control that has an answer is longer: so many clients at once fill no queue either */
+	/* No control with an answer is longer, so even many clients at once cannot fill a queue */
 	if (m->data.len > CONTROL_DATA_SIZE)
 		return -EMSGSIZE;
 	p = forward_buffer(s->control, size);
@@ -96,8 +96,8 @@ static void forward_answer(struct clients *s, uint32_t pnn, uint64_t ticket, int
 	core_forward(s->engine->core, pnn_of(pnn), slice_of(w.p, w.len));
 }
 
-/* Asks for a client, which is not read from while that node has much queued: nothing else would
- * bound what a client can have sent there, NOREPLY or not */
+/* Forwards a client's control, and pauses the client while that node is congested. Nothing else limits how much a
+ * client can send there, with or without NOREPLY. */
 static int client_forward_ask(struct client *cl, uint32_t pnn, uint64_t ticket,
 			      const struct req_control *m)
 {
@@ -108,7 +108,7 @@ static int client_forward_ask(struct client *cl, uint32_t pnn, uint64_t ticket,
 	return rc < 0 ? rc : 0;
 }
 
-/* What it means that the other node has answered with an error, or has ended */
+/* The cause to report if the other node has answered with an error, or has ended */
 static enum answer_cause cause_of(uint32_t opcode)
 {
 	if (control_is_about_process(opcode))
@@ -146,7 +146,7 @@ static enum wait_end wait_judge(struct clients *s, const struct control_wait *wa
 	return boot_id != wait->boot_id ? WAIT_NODE_GONE : WAIT_GOES_ON;
 }
 
-/* Whether it was answered */
+/* Fails the client's request if its wait has to end; returns whether it did */
 static bool wait_is_over(struct clients *s, const struct control_wait *wait, uint64_t now_ms)
 {
 	enum wait_end end = wait_judge(s, wait, now_ms);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* control_forward.h: between control.c and control_forward.c, and what others need is in control.h */
+/* control_forward.h: private to control.c and control_forward.c; the public part is in control.h */
 #ifndef COTDB_CONTROL_FORWARD_H
 #define COTDB_CONTROL_FORWARD_H
 
@@ -18,11 +18,11 @@ struct control_state {
 	struct refusals refusals;
 };
 
-/* A client's control for another node; whatever comes of it, the client is answered if it wants to be */
+/* Forwards a client's control to another node. A client that wants an answer always gets one. */
 void control_forward(struct client *cl, const struct packet_header *h, const struct req_control *m);
-/* To all other nodes that this number means, one of CTDB_BROADCAST_*, without answers */
+/* Forwards it to the other nodes that a CTDB_BROADCAST_* selects, without answers */
 void control_forward_all(struct client *cl, uint32_t destnode, const struct req_control *m);
-/* Ends the waits for nodes that are gone, and those that time is up for; now_ms 0: only the first */
+/* Ends the waits whose node is gone, and those that have timed out; with now_ms 0, only the former */
 void control_forward_check(struct clients *s, uint64_t now_ms);
 void control_forward_client_gone(struct clients *s, uint64_t client);
 void control_forward_close(struct clients *s);

@@ -63,13 +63,13 @@ static void wait_free(struct clients *s, struct health_wait *wait)
 void control_health_active(struct clients *s)
 {
 	TAILQ_EACH (wait, &s->health_waits, link) {
-		/* no text: it is good, as volatile ones are */
+		/* An empty text means healthy, as volatile databases always are */
 		control_answer_later(s, wait->client, wait->reqid, 0, slice_of(NULL, 0), "");
 		wait_free(s, wait);
 	}
 }
 
-/* 0: all */
+/* client 0: all clients */
 void control_health_client_gone(struct clients *s, uint64_t client)
 {
 	TAILQ_EACH (wait, &s->health_waits, link)

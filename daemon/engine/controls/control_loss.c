@@ -31,8 +31,8 @@ int32_t control_begin(struct control_request *r, struct control_answer *a)
 	return 0;
 }
 
-/* A view change can drop even a request that the core has taken, so the client has to watch the status anyway. Only
- * what asking again cannot mend is an error. */
+/* A view change can drop even a request that the core has taken, so the client has to watch the status anyway. Only a
+ * failure that a retry cannot fix is an error. */
 static int32_t loss_answer(struct control_answer *a, int rc)
 {
 	if (rc == -EOPNOTSUPP)

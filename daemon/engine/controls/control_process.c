@@ -5,15 +5,15 @@
  * ctdbd_conn.c): then it grants what that process has to another one. So no error may stand for
  * "I do not know".
  *
- * Here: a process that has ended while a commit of it is under way exists until that has ended:
- * before, it is not certain what the next one will find in the database (core/replicas/commit.c).
- * One that this daemon has disconnected exists until it has noticed that (client_shut()).
+ * Here: a process that has ended while a commit of it is under way exists until the commit ends: before that, it is not
+ * certain what the next process will find in the database (core/replicas/commit.c). One that this daemon has
+ * disconnected exists until it has noticed that (client_shut()).
  *
  * On another node: that node answers. One that is gone may still serve its clients, cut off as it
  * is, until it is known to have ended (core_may_live()). Its fencing takes seconds as a rule, and
  * the truth is worth that much: a client that opens a file of a dead node is let in, instead of
  * being refused. But Samba asks with its client waiting, and often with a record locked. So after
- * PROCESS_WAIT_MS of questions in vain (or ControlTimeout, if that is less), counted for the node
+ * PROCESS_WAIT_MS without an answer (or ControlTimeout, if that is less), counted for the node
  * and not for each question, the answer is that the process exists; and at once on a node without
  * quorum, which has to get at all records to freeze them.
  */
@@ -33,7 +33,7 @@ struct client_orphan {
 	pid_t pid;
 };
 
-/* Those whose commit has ended are forgotten */
+/* Forgets the orphans whose commit has ended */
 static void orphans_forget(struct clients *s)
 {
 	LIST_EACH (one, &s->orphans, link) {
@@ -70,7 +70,7 @@ void control_orphans_free(struct clients *s)
 	}
 }
 
-/* NULL: any */
+/* A NULL srvid matches any client */
 static bool has_srvid(struct control_request *r, uint64_t client, const uint64_t *srvid)
 {
 	return srvid == NULL || core_is_registered(r->engine->core, client, *srvid);
@@ -82,7 +82,7 @@ static bool is_committing(struct control_request *r, int32_t pid, const uint64_t
 	LIST_EACH (one, &r->clients->orphans, link)
 		if (one->pid == pid && has_srvid(r, one->id, srvid))
 			return true;
-	/* Not by client_at(): one whose connection ends in this turn of the loop is no orphan before its end */
+	/* client_at() would skip a client that disconnects in this turn of the loop, and is not an orphan yet */
 	for (size_t i = 0; i < r->clients->slots; i++) {
 		const struct client *cl = r->clients->slot[i];
 
@@ -93,8 +93,7 @@ static bool is_committing(struct control_request *r, int32_t pid, const uint64_t
 	return false;
 }
 
-/* Is there a connection of that process? One that is closed already, but not handled to its end,
- * does not count. */
+/* Whether the process has a connection. One that is closed but not yet cleaned up does not count. */
 static bool is_connected(struct control_request *r, int32_t pid, const uint64_t *srvid)
 {
 	for (size_t i = 0; i < r->clients->slots; i++) {
@@ -105,7 +104,7 @@ static bool is_connected(struct control_request *r, int32_t pid, const uint64_t 
 	return false;
 }
 
-/* It is, or its commit is not over. One that was killed may be gone before its connection is. */
+/* Whether the process lives, or its commit is unfinished. A killed process may be gone before its connection is. */
 static bool is_alive(struct control_request *r, int32_t pid, const uint64_t *srvid)
 {
 	return is_committing(r, pid, srvid) ||
@@ -177,7 +176,7 @@ static uint64_t wait_ms(const struct clients *s)
 	return control_ms < PROCESS_WAIT_MS ? control_ms : PROCESS_WAIT_MS;
 }
 
-/* Whether it is worth waiting on; now_ms 0: not known */
+/* Whether to keep waiting for the node; now_ms 0: the time is not known */
 static bool silence_goes_on(struct clients *s, uint32_t pnn, uint64_t boot_id, uint64_t now_ms)
 {
 	struct process_silence *silence = silence_of(s, pnn);

@@ -3,7 +3,7 @@
  * control_standby.c: `ctdb stop`, continue, disable, enable, ban, unban and shutdown, for an admin who has
  * set ctdb_moves=true: they put nodes on standby in Pacemaker, which then stops this daemon there.
  *
- * So a node that is to come back has no daemon that could be asked. That of the node where the command
+ * So a node that is to come back has no daemon that could be asked. The daemon of the node where the command
  * runs handles these controls for all nodes, and shows a node on standby as stopped, which the command
  * sends controls to, and not as disconnected.
  *
@@ -51,7 +51,7 @@ static bool client_is_ctdb(const struct client *cl)
 	return strcmp(process.program, "ctdb") == 0;
 }
 
-/* What a client is to see of a node; cl is NULL for one of another node */
+/* A node's state as this client should see it; cl is NULL for another node's client */
 static enum standby standby_seen(const struct engine *e, const struct client *cl, uint32_t pnn)
 {
 	enum standby is = (enum standby)e->standby[pnn];
@@ -109,8 +109,8 @@ bool control_standby_is_here(const struct client *cl, uint32_t opcode)
 
 enum change { CHANGE_NONE, CHANGE_TO, CHANGE_REFUSED };
 
-/* What becomes of a node on standby. Who stops one that is banned does not want it back when the ban
- * ends; for the same reason one that is stopped is not banned. */
+/* How a control changes a node's standby state. Stopping a banned node keeps it out after the ban ends; for the same
+ * reason, a stopped node cannot be banned. */
 static enum change change_of(uint32_t opcode, uint32_t ban_seconds, enum standby is,
 			     enum standby *to)
 {
@@ -137,7 +137,7 @@ static enum change change_of(uint32_t opcode, uint32_t ban_seconds, enum standby
 	}
 }
 
-/* What a node is, or will be when Pacemaker has done what was asked of it last */
+/* The node's state once Pacemaker has carried out the latest request */
 static enum standby standby_next(const struct clients *s, uint32_t pnn)
 {
 	LIST_EACH (wait, &s->standby_waits, link) /* the newest is the first */
@@ -146,7 +146,7 @@ static enum standby standby_next(const struct clients *s, uint32_t pnn)
 	return (enum standby)s->engine->standby[pnn];
 }
 
-/* The other nodes that are active, and stay it as far as this one knows; how many */
+/* Lists the other active nodes that are not known to be leaving; returns how many */
 static size_t others_staying(const struct clients *s, uint32_t pnn, uint32_t others[CORE_MAX_NODES])
 {
 	struct core_node_status n;
@@ -159,7 +159,7 @@ static size_t others_staying(const struct clients *s, uint32_t pnn, uint32_t oth
 	return count;
 }
 
-/* From now on the end of this node waits for it: Pacemaker may want that before the answer is here */
+/* Makes this daemon's stop wait for the client, because Pacemaker may stop it before the answer arrives */
 static void client_moves(struct client *cl)
 {
 	cl->owner->movers += cl->has_moved ? 0 : 1;
@@ -173,7 +173,7 @@ void control_shutdown_refused(const struct client *cl)
 		(void)kill(cl->pid, SIGTERM);
 }
 
-/* Reports to a command what became of it; takes the wait. What the node is now, the helper has reported. */
+/* Reports the result to the command, and frees the wait. The helper has already reported the node's new state. */
 static void wait_end(struct clients *s, struct standby_wait *wait, int error, const char *text)
 {
 	struct engine *e = s->engine;

@@ -13,7 +13,7 @@
 #include "lib/json_add.h"
 #include "lib/monotonic.h"
 
-/* What an admin typed to cause the control (its source in Samba 4.17 and 4.22); NULL: no command of its own */
+/* The ctdb command that sends this control (by its source in Samba 4.17 and 4.22); NULL: no single one */
 static const char *command_of(uint32_t opcode)
 {
 	static const struct {
@@ -55,7 +55,7 @@ static const char *command_of(uint32_t opcode)
 	return NULL;
 }
 
-/* "No" is the answer then, and no refusal; or Samba and the command print a text of their own */
+/* Whether an error is just the answer "no", or Samba and the command print their own message for it */
 static bool is_routine(uint32_t opcode)
 {
 	switch (opcode) {
@@ -73,7 +73,7 @@ static bool is_routine(uint32_t opcode)
 	}
 }
 
-/* A text may have parts of what the client sent */
+/* Copies only printable characters, because the text may include a client's input */
 static void text_copy(char *to, size_t size, const char *text)
 {
 	size_t n = 0;
@@ -90,7 +90,7 @@ static bool refusal_is_same(const struct refusal *a, const struct refusal *b)
 	       strcmp(a->text, b->text) == 0;
 }
 
-/* Its place: that of the same one, else the one that was used least lately */
+/* The entry of an identical refusal, or else the least recently used one */
 static struct refusal *refusal_place(struct refusals *all, const struct refusal *like)
 {
 	struct refusal *oldest = &all->list[0];
@@ -130,7 +130,7 @@ static void refusal_log(const struct engine *e, struct refusals *all, struct ref
 		   engine_node(e, r->client_pnn).text);
 }
 
-/* like: what it is about */
+/* Records a refusal; `like` has the fields that identify it */
 static struct refusal *refusal_keep(struct refusals *all, struct refusal *like, pid_t pid,
 				    const char *text)
 {

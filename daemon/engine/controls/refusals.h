@@ -7,9 +7,9 @@
 
 enum {
 	REFUSALS_MAX = 16,
-	REFUSAL_LISTED_MS = 3600000, /* how long `cotdb status` has one */
-	REFUSAL_AGAIN_MS = 60000,    /* the same is logged so often at most */
-	REFUSAL_LINES = 20,	     /* in that time, of all */
+	REFUSAL_LISTED_MS = 3600000, /* how long `cotdb status` lists one */
+	REFUSAL_AGAIN_MS = 60000,    /* the least time between two identical log lines */
+	REFUSAL_LINES = 20,	     /* the limit for all lines in that time */
 	REFUSAL_PROGRAM_SIZE = 32,
 };
 
@@ -28,7 +28,7 @@ struct refusal {
 struct refusals {
 	struct refusal list[REFUSALS_MAX];
 	uint64_t serial;    /* of the last one */
-	uint64_t window_ms; /* when the lines in it began to be counted */
+	uint64_t window_ms; /* when the count of lines began */
 	unsigned int lines;
 };
 
@@ -43,7 +43,7 @@ void refusal_note(struct clients *s, pid_t pid, uint32_t client_pnn, uint32_t pn
 		  const char *text);
 /* The same for a client that is about to be disconnected; this is logged each time */
 void refusal_note_disconnect(const struct client *cl, enum answer_cause cause, const char *text);
-/* "refused" of status.c: the last ones first */
+/* The list "refused" of status.c, newest first */
 struct json_object *refusals_json(const struct clients *s, uint64_t now_ms);
 
 #endif

@@ -5,8 +5,8 @@
  * Every node records what it sees of the others, so that an event outlasts the node that it is about; `cotdb events`
  * merges the records. What an engine finds when it starts is no event: the others have recorded it when it happened.
  *
- * That an engine has left the group does not tell why. Its supervisor does: it announces that the engine was stopped or
- * has failed, or it disappears without a word, and then the node is lost.
+ * The group does not show why an engine has left. Its supervisor does: it announces that the engine was stopped or
+ * has failed, or it disappears silently, and then the node is lost.
  */
 #include "config.h"
 #include "events.h"

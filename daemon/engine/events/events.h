@@ -5,12 +5,13 @@
 
 #include "daemon/engine/engine.h"
 
-/* Before anything can happen: 0 or -ENOMEM */
+/* Call before any event can occur. 0 or -ENOMEM */
 int events_open(struct engine *e);
 void events_started(struct engine *e);
 /* Records why the engine ends */
 void events_close(struct engine *e);
-/* After each change of the core's status, and each second for changes that it does not announce */
+/* Journals new events. Call it after each change of the core's status, and each second for changes that it does not
+ * announce */
 void events_look(struct engine *e);
 
 /* A supervisor has retired that incarnation */

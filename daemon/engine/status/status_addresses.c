@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* status_addresses.c: the addresses that move with smbd, for status.c */
+/* status_addresses.c: the service addresses, for status.c */
 #include "daemon/engine/addresses/address_book.h"
 #include "daemon/engine/addresses/connections.h"
 #include "status_json.h"
@@ -69,7 +69,7 @@ json *status_addresses_json(const struct engine *e)
 	return list;
 }
 
-/* Number i of the nodes that have sent tests, after this one; NULL behind the last */
+/* Number i of the nodes that have sent tests, after this one; NULL after the last */
 static const struct book_node *node_at(const struct address_book *b, size_t i, uint32_t *pnn)
 {
 	if (b == NULL || i > b->nodes)

@@ -102,7 +102,7 @@ static struct core_content version_by_id(const struct engine *e, uint32_t db_id)
 	return (struct core_content){ 0 };
 }
 
-/* These three return how many there are, of which the list gets the first */
+/* These three list the first few databases, and return the total */
 static size_t lost_list(struct engine *e, json *list)
 {
 	struct core_db_info info;

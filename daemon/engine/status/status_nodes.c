@@ -70,7 +70,7 @@ static json *peer_json(struct engine *e, const struct core_node_status *n)
 	return to;
 }
 
-/* Those of corosync's nodelist that the core has not met are absent */
+/* Nodes of corosync's nodelist that the core has not met are listed as absent */
 json *status_nodes_json(struct engine *e)
 {
 	const struct cluster_node *known;
@@ -87,7 +87,7 @@ json *status_nodes_json(struct engine *e)
 		}
 		if (!has_more)
 			return list;
-		/* one that was taken out of the cluster is reported for as long as it is waited
+		/* A node that was removed from the cluster is reported for as long as it is waited
 		 * for */
 		if (n.state != CORE_NODE_ABSENT || n.is_pending ||
 		    cluster_node_by_pnn(e, n.pnn.v) != NULL)

@@ -11,7 +11,7 @@
 #include "lib/proc.h"
 #include "status_json.h"
 
-/* Of Samba's processes that serve no connection. There are few, and each costs two files of /proc. */
+/* How many of Samba's processes without a connection are searched. There are few, and each costs two files of /proc. */
 #define SEARCHED_MAX 512U
 /* rpcd_witness registers its connections, too. They are to Samba's "rpc server dynamic port range". */
 #define RPC_PORT_MIN 49152U
@@ -106,7 +106,7 @@ json *status_processes_json(struct clients *s)
 	return list;
 }
 
-/* As smbd's keeper has noted it (lib/smbd/build.h) */
+/* Samba's version, as smbd's keeper has noted it (lib/smbd/build.h) */
 static void version_add(json *to, const struct engine *e)
 {
 	char path[4200], line[256] = "";

@@ -10,7 +10,7 @@
 #include "lib/status/histogram_field.h"
 #include "status_json.h"
 
-/* Of text, so that the longest names of the most databases leave room for all else in the answer */
+/* Limits the list's text, so that the rest of the answer fits even with many long names */
 #define DATABASES_LISTED_BYTES (CONTROL_DATA_SIZE / 2)
 
 /* field: as number.def has it. The object in front of a dot is made if it is not there yet. */
@@ -36,7 +36,7 @@ static void number_add(json *to, const char *field, uint64_t n)
 		value_add(to, field, json_object_new_uint64(n));
 }
 
-/* 0: not known */
+/* How long the database has been lost; 0: not known */
 static uint64_t lost_ms(const char *name)
 {
 	const struct journal_entry *entry;

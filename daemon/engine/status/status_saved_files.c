@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * status_saved_files.c: the copies of persistent databases that are kept on this node (daemon/common/saved_file.h), about which an
- * admin has to decide. Members:
+ * status_saved_files.c: the saved files of persistent databases on this node (daemon/common/saved_file.h), about which
+ * an admin has to decide. Members:
  *
  *  "persistent_dir": "/var/lib/cotdb/persistent",
  *  "copies": [ { "file": "passdb.tdb.0.replaced-20261218T174000Z", "database": "passdb.tdb",
@@ -39,7 +39,7 @@ void status_kept_add(json *to, struct engine *e)
 	struct saved_file *list = NULL;
 	size_t n = 0;
 
-	(void)saved_files_list(dir, &list, &n); /* without the folder nothing can be in it */
+	(void)saved_files_list(dir, &list, &n); /* a missing directory has no files */
 	for (size_t i = 0; i < n && i < COPIES_LISTED; i++)
 		copy_add(copies, dir, &list[i]);
 	free(list);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* status_space.c: the room in the daemon's folders, for status.c */
+/* status_space.c: the free space in the daemon's directories, for status.c */
 #include "daemon/engine/space.h"
 #include "status_json.h"
 

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* status_world.c: what the engine depends on: its helpers, Pacemaker, corosync; and warnings of it, for status.c */
+/* status_world.c: what the engine depends on: its helpers, Pacemaker, corosync; and warnings about them, for
+ * status.c */
 #include "daemon/engine/children/helpers.h"
 #include "daemon/engine/clients/client_private.h"
 #include "daemon/engine/cluster/cluster.h"
@@ -69,7 +70,7 @@ json *status_options_json(const struct engine *e)
 	return to;
 }
 
-/* Those in force: some follow corosync's token (cluster/times.h) */
+/* The timeouts in force: some follow corosync's token (cluster/times.h) */
 json *status_timeouts_json(const struct engine *e)
 {
 	json *to = json_object_new_object();
@@ -96,7 +97,7 @@ json *status_corosync_json(struct engine *e)
 	return to;
 }
 
-/* What no field shows. `cotdb status` adds what the rules of `cotdb health` find in the fields. */
+/* Warnings that no field shows. `cotdb status` adds what the rules of `cotdb health` find in the fields. */
 json *status_warnings_json(struct engine *e)
 {
 	json *list = json_object_new_array();

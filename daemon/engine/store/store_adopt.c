@@ -2,11 +2,10 @@
 /*
  * store_adopt.c: persistent databases under another node's number. The number at the end of a
  * file's name is that of its node, and this node opens only its own. But nodes get other numbers,
- * and people copy files from node to node as they are, or have one folder for all. So when this
- * node has no file of a database, it begins with a copy of the one that was committed to last. So
- * it does when that one has all that its own file has, and more: the node had that other number
- * meanwhile. Its own stays under another name then, and the others as they are. What the cluster
- * takes for the content its history decides, not this.
+ * and people copy files from node to node as they are, or have one directory for all. So when this
+ * node has no file of a database, it begins with a copy of the one that was committed to last. It does the same when
+ * that file has all commits of its own and more, which means that the node had the other number for a while. Its own
+ * file is then saved, and the others stay as they are. Which version the cluster uses is still decided by history.
  */
 #include "store_private.h"
 
@@ -46,7 +45,7 @@ struct adoption {
 	struct store_db *best, *next; /* open */
 	struct core_content content;  /* of best */
 	struct core_history past;
-	int rc; /* a file with a log could not be read: one that is good, for all that is known */
+	int rc; /* the error from a file with a log, which may be intact */
 };
 
 static void candidate_close(struct store_db *db)
@@ -56,7 +55,7 @@ static void candidate_close(struct store_db *db)
 	memset(db, 0, sizeof(*db));
 }
 
-/* Than the best so far: what the cluster would choose of the two (core/replicas/choose.c) */
+/* Whether the cluster would prefer this version to the best so far (core/replicas/choose.c) */
 static bool candidate_is_better(const struct adoption *a, const struct core_content *content,
 				const struct core_history *past)
 {
@@ -67,7 +66,7 @@ static bool candidate_is_better(const struct adoption *a, const struct core_cont
 	return content_is_higher(content, &a->content);
 }
 
-/* If it has a log, what is opened is a file without a name that has the log's commits */
+/* If the file has a log, this opens an unnamed copy that includes the log's commits */
 static int candidate_open(struct adoption *a, struct store_db *db, const char **why)
 {
 	char copy[sizeof(db->path) + sizeof(ASIDE_UNFINISHED)];
@@ -120,8 +119,8 @@ static void candidate_consider(struct adoption *a, const char *file)
 	a->past = past;
 }
 
-/* Of a file of this node's own: whether the best of the others has all of it, and it has not all of
- * that. One that cannot be read, or used, does not matter here. */
+/* Whether the best of the other files has all commits of this node's own file, and more. False if the own file is
+ * unreadable or unusable. */
 static bool best_is_later(struct adoption *a, const char *own)
 {
 	struct store_db *db = a->next;
@@ -143,8 +142,8 @@ static bool best_is_later(struct adoption *a, const char *own)
 	return is_later;
 }
 
-/* The past first: without a file it belongs to none, and an older file is known without. That one is
- * kept, but no admin has to decide about it: all of it is in the other. */
+/* Copies the history first: without a database file it has no effect, and an older file is recognized without it.
+ * The older file is saved as acknowledged, because the new one has all of its commits. */
 static int best_copy(struct adoption *a, const char *path, bool replaces)
 {
 	static struct history_note note;
@@ -152,7 +151,7 @@ static int best_copy(struct adoption *a, const char *path, bool replaces)
 	char saved_path[SAVE_PATH_SIZE] = "";
 	int rc = 0;
 
-	/* What is left of a file of its own that was removed must not be taken for this one's */
+	/* A log left from this node's removed file must not be applied to the new one */
 	if (!replaces)
 		rc = wal_recover(path);
 	if (rc == 0 && history_file_read(db->path, &note) == 0 && note.n > 0)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * store_file.c: makes or opens the file of a database, and finds out whether one that is there already can be
- * used. A volatile one is NAME.PNN in volatile_dir, made anew by each engine: an old file there would mean that
+ * used. A volatile one is NAME.PNN in volatile_dir, recreated by each engine: an old file there would mean that
  * its predecessor's databases were not retired, so it is refused.
  */
 #include "store_private.h"
@@ -40,7 +40,7 @@ store_tdb_log(struct tdb_context *tdb, enum tdb_debug_level level, const char *f
 		[TDB_DEBUG_WARNING] = LOG_INFO,
 		[TDB_DEBUG_TRACE] = LOG_LEVEL_TRACE,
 	};
-	int error = errno; /* the caller's, which may find no other reason */
+	int error = errno; /* preserved: it may be the caller's only clue */
 	char text[512];
 	va_list ap;
 
@@ -113,9 +113,8 @@ int store_db_judge(struct store_db *db, const char **why)
 	return rc;
 }
 
-/* A file that is there is never made anew, with one exception: libtdb writes what a new file begins
- * with without waiting for the disk, so a loss of power may leave an empty one of a database
- * without a commit yet, on all nodes perhaps. */
+/* An existing file is never recreated, with one exception. libtdb does not sync the start of a new file, so a power
+ * loss before the first commit may leave an empty one, perhaps on all nodes. */
 static bool store_file_is_there(const char *path)
 {
 	struct stat st;
@@ -152,7 +151,7 @@ int store_db_reopen(struct store *s, struct store_db *db)
 	return store_db_open_file(s, db, O_RDWR | O_CLOEXEC);
 }
 
-/* One that is there already. -EBADMSG: it is damaged, for *why */
+/* Opens an existing file. -EBADMSG: it is damaged, and *why says how */
 static int file_take(struct store *s, struct store_db *db, const char **why)
 {
 	int rc =
@@ -229,7 +228,8 @@ static bool file_lock(struct tdb_context *tdb)
 	return true;
 }
 
-/* Under the lock that worker writes no more, and libtdb has rolled back what it wrote */
+/* Closes the log. Once the file is locked, a killed worker can no longer write, and libtdb has rolled back its
+ * changes. */
 void store_db_settle(struct store_db *db)
 {
 	int rc = -EBUSY;

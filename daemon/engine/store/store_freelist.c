@@ -4,7 +4,7 @@
  *
  * libtdb searches one free list from its head until a piece fits (its tdb_allocate_from_freelist()). What
  * is left of a piece keeps its place, so scraps collect at the head, and in the end each allocation passes tens of
- * thousands. libtdb's only cure, tdb_repack(), stops all clients while it copies the database twice. Here the list is
+ * thousands. libtdb's only remedy, tdb_repack(), stops all clients while it copies the database twice. Here the list is
  * sorted instead, large pieces first. Only its links change, and libtdb assumes nothing about their order.
  *
  * libtdb has no function that takes the list's lock. It is the first of the chain mutexes, and is held for every use

@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * store_history.c: what the file of a persistent database holds, and what that has behind it.
+ * store_history.c: the version of a persistent database's file, and its history.
  *
- * The name of a content, generation and tag, lies in two reserved words of the sequence number's
+ * A version's name, which is its generation and tag, lies in two reserved words of the sequence number's
  * header, where it changes in one transaction with the records (daemon/files/records.h). Others write to
  * these words, too: they are padding to ctdbd, whose files may have anything there. So they count
  * as cotdb's
- *   - when the note beside the file (history_file.c) has a content of that name. It is on disk
+ *   - when the note beside the file (history_file.c) has a version of that name. It is on disk
  *     before a transaction gives the file a new name.
  *   - or when cotdb's first release may have written them, which made no notes: then the tag is not
  *     0, and the generation is not above the newest that this node knows. That leans on state_dir:
  *     it has on disk which generation is the newest before this node is active in it.
  *
- * Everything else is a content that cotdb has not committed to. It gets generation 0 and a
- * fingerprint of its records as the tag, so that equal names are equal contents there, too. A node
+ * Everything else is a version that cotdb has not committed to. It gets generation 0 and a
+ * fingerprint of its records as the tag, so that equal names mean equal records there, too. A node
  * compares it with the other nodes', so how it is made never changes: see checksum_of_record().
  *
- * A replicated database needs no note: it is made anew by each engine, and the core knows its past.
+ * A replicated database needs no note: it is recreated by each engine, and the core knows its history.
  */
 #include "store_private.h"
 
@@ -28,12 +28,12 @@
 
 struct records {
 	uint64_t sum;
-	size_t n; /* with a body */
+	size_t n; /* records with data */
 	size_t all, headless;
 };
 
-/* What CTDB's header has where libtdb's users have a value's first bytes: dmaster is a node's
- * number or none, flags are a few bits. The reserved words may be anything. */
+/* Recognizes CTDB's header at the start of a value: dmaster is a pnn or unknown, and only these flags are set. The
+ * reserved words may hold anything. */
 #define CTDB_RECORD_FLAGS 0x0F070000U
 static bool has_header(const uint8_t *value, size_t len)
 {
@@ -81,7 +81,7 @@ static int records_read(struct store_db *db, struct records *r)
 
 /* ---- names ---- */
 
-/* Also when it cannot be read */
+/* Also true if the file cannot be read */
 static bool has_records(struct store_db *db)
 {
 	struct records r;
@@ -97,8 +97,8 @@ static bool is_committed_to(struct store_db *db, const struct core_content *cont
 	return content->seq != 0 || !has_records(db);
 }
 
-/* As the file has it. False: it is not cotdb's; seq counts. past: NULL when the file is opened,
- * which is when a damaged note is logged */
+/* Reads the file's version. False: cotdb did not write it, and only seq is valid. past is NULL while the file is
+ * being opened, and only then is a damaged note logged. */
 static bool name_is_own(struct store *s, struct store_db *db, struct core_content *content,
 			struct core_history *past)
 {
@@ -165,8 +165,8 @@ void store_history_name(struct store *s, struct store_db *db, struct core_conten
 
 /* ---- the core's ops ---- */
 
-/* Only when it is opened: later a worker may be in the middle of a transaction, and reading would
- * wait for the disk */
+/* Only for a database that has just been opened: later a worker may be in the middle of a transaction, and reading
+ * would wait for the disk */
 void store_db_content(struct engine *e, uint32_t db_id, struct core_content *content)
 {
 	store_history_name(e->store, store_db_by_id(e->store, db_id), content,
@@ -191,8 +191,7 @@ void store_db_history(struct engine *e, uint32_t db_id, struct core_history *h)
 		h->n = 0;
 }
 
-/* Both go to the worker with the transaction that is next: its one job is all of it, in this order
- */
+/* The history and the request to save the file go to the worker with the next transaction, as one job, in this order */
 void store_history_note(struct engine *e, uint32_t db_id, uint32_t generation, uint32_t tag,
 			const struct core_history *h)
 {

@@ -14,7 +14,7 @@
  * The holder of a lock may itself wait for another one: then that one's holder is reported.
  *
  * No file is opened here, since closing it would drop the engine's own locks on it, and nothing is
- * asked of a file system: a client that is looked at may hang in one.
+ * asked of a filesystem: a client that is examined may hang in one.
  */
 #include "store_private.h"
 
@@ -51,8 +51,8 @@ void store_process(pid_t pid, struct store_holder *h)
 			*c = '?';
 }
 
-/* It grows each time that the process has to wait: so one that is found waiting twice, with the
- * same number, has not gone on between */
+/* The count grows whenever the process blocks. So one that is found waiting twice with the same count has not run in
+ * between. */
 static uint64_t process_switches(pid_t pid)
 {
 	char value[32];
@@ -61,8 +61,8 @@ static uint64_t process_switches(pid_t pid)
 	return strtoull(value, NULL, 10);
 }
 
-/* Whether it is known to have no robust mutex. A thread lists these for the kernel, along with one that it is taking or
- * releasing (robust-futex-ABI.rst). */
+/* Whether the process is known to have no robust mutex. A thread lists these for the kernel, along with one that it is
+ * taking or releasing (robust-futex-ABI.rst). */
 static bool process_has_no_mutex(pid_t pid)
 {
 	struct robust_list_head head;
@@ -88,7 +88,7 @@ static pid_t mutex_tid(const struct store_db *db, uint64_t at)
 	return (pid_t)(word & FUTEX_TID_MASK);
 }
 
-/* As mutex_tid(), but negated if the owner has ended and another process has its number now. A single look could
+/* As mutex_tid(), but negated if the owner has ended and another process has its number now. A single check could
  * fall between two turns of a busy owner. */
 static pid_t mutex_owner(const struct store_db *db, uint64_t at)
 {
@@ -128,7 +128,7 @@ void store_key_holder(struct engine *e, uint32_t db_id, struct slice key, struct
 		if (pid == 0)
 			pid = mutex_owner(db, TDB_ALL_MUTEX);
 	} else {
-		/* Persistent ones have libtdb's old hash: there it may be another chain's */
+		/* Persistent databases use libtdb's old hash, so the holder found may be another chain's */
 		bool is_known = (db->tdb_flags & TDB_INCOMPATIBLE_HASH) != 0;
 		struct flock lock = {
 			.l_type = F_WRLCK,
@@ -143,7 +143,7 @@ void store_key_holder(struct engine *e, uint32_t db_id, struct slice key, struct
 
 /* ---- what waits ---- */
 
-/* A file of ours, by its name without the folder: as others see it, that may be another one */
+/* Finds a database by its file's base name, because other processes may see another directory */
 static struct store_db *db_by_file(struct store *s, const char *path)
 {
 	const char *name = strrchr(path, '/');
@@ -157,7 +157,7 @@ static struct store_db *db_by_file(struct store *s, const char *path)
 	return NULL;
 }
 
-/* The file that a process has mapped there, and the place in it */
+/* The database that a process has mapped at that address, and the offset in its file */
 static struct store_db *db_by_address(struct store *s, pid_t pid, uint64_t address, uint64_t *at)
 {
 	struct store_db *db = NULL;
@@ -178,7 +178,7 @@ static struct store_db *db_by_address(struct store *s, pid_t pid, uint64_t addre
 		line[strcspn(line, "\n")] = '\0';
 		db = db_by_file(s, line + name);
 		if (db != NULL && (fstat(tdb_fd(db->tdb), &st) != 0 || st.st_ino != inode))
-			db = NULL; /* an old one of this name */
+			db = NULL; /* an older file with this name */
 		*at = address - begin + offset;
 		break;
 	}

@@ -164,9 +164,9 @@ int store_get(struct engine *e, uint32_t db_id, struct slice key, struct record_
 	return got.rc;
 }
 
-/* A record that is new here gets room for what a client is going to write into it. Without that
- * libtdb has to find it another place at once, and each search is longer for the small ones that
- * were left behind. Cut to its length, which the caller does, it keeps the room. */
+/* Pads a new record for the data that a client is about to write. Otherwise libtdb would have to move it at once,
+ * and the small holes left behind would slow down each search. The record keeps the space when the caller cuts it to
+ * its length. */
 static void store_preallocate(struct store_db *db, struct slice key, const TDB_DATA part[2])
 {
 	static uint8_t padding[STORE_BODY_ROOM];

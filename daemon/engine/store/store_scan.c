@@ -77,7 +77,7 @@ static struct chain_walk walk_begin(const struct view *v, uint32_t chain)
 				    .hops_left = v->len / sizeof(struct piece) };
 }
 
-/* To the next record that is in use; false: there is none */
+/* Advances to the next record that is in use; false: there is none */
 static bool walk_next(const struct view *v, struct chain_walk *w)
 {
 	struct piece piece;

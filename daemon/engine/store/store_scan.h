@@ -17,7 +17,8 @@ struct store_scan {
 typedef void store_scan_each(void *arg, uint32_t db_id, struct slice key,
 			     const struct record_header *h, struct slice body);
 
-/* Goes on through the database of that name, if there is one, until its end or for about that long. It takes no lock. */
+/* Continues the scan of the database of that name, if there is one, until its end or for about that long. It takes no
+ * lock. */
 void store_scan(struct engine *e, const char *name, struct store_scan *scan, uint64_t limit_us,
 		store_scan_each *each, void *arg);
 void store_scan_end(struct store_scan *scan);

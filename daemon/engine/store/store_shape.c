@@ -2,7 +2,7 @@
 /*
  * store_shape.c: a file keeps its hash chains (daemon/files/shape.c) and its length for good, and clients map it. So
  * one that has far too many or too few chains, or is mostly free space, is copied to a new one when an engine opens it:
- * then the clients of the one before have ended, or end as soon as they use their connection, and can read at most
+ * then the previous engine's clients have ended, or end as soon as they use their connection, and can read at most
  * what they could have read before.
  */
 #include "store_private.h"
@@ -18,7 +18,7 @@
 #include "daemon/common/log.h"
 
 enum { FAR = 8 };		 /* times too many or too few chains */
-#define LOOSE_BYTES (256U << 20) /* of free space, in a file that is more than half of it */
+#define LOOSE_BYTES (256U << 20) /* of free space, if that is over half of the file */
 
 struct copy {
 	struct store_db *db;
@@ -63,10 +63,10 @@ int store_shape(struct store *s, struct store_db *db)
 	char path[SAVE_PATH_SIZE], tmp[SAVE_PATH_SIZE];
 	int rc;
 
-	/* No copy on the loop of a file that the next start will find */
+	/* Do not block the event loop to copy a file that the next start can repack */
 	if (shape_fits(db, is, due) || (s->has_started && fnmatch("*.tdb", db->name, 0) == 0))
 		return 0;
-	/* Where the database's name is a link, that stays: an old copy behind it could come back */
+	/* If the database's name is a link, replace its target: an old copy there could come back */
 	path_with_suffix(db->path, "", path);
 	path_with_suffix(db->path, ASIDE_UNFINISHED, tmp);
 	rc = shape_build(tmp, due, db->tdb_flags, copy_fill, db);

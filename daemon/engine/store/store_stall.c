@@ -62,7 +62,7 @@ static struct store_staller *staller_find(struct store_stall *stall, pid_t pid)
 	return NULL;
 }
 
-/* Adds it to `now`, and kills it if each look has found it for long enough */
+/* Adds the process to `now`, and kills it if every check has found it for long enough */
 static void staller_found(struct store *s, struct store_stall *now, pid_t pid,
 			  const struct store_db *db)
 {

@@ -3,8 +3,8 @@
  * store_transfer.c: a whole database on its way from one node to another, in bounded memory.
  *
  * The source reads a batch at a time, and only so far ahead of what the receiver has reported as taken. The batches are
- * of one content, because no commit is decided before the receiver has all of it. The receiver has a worker write what
- * comes to a file, and the new content is made from that.
+ * of one version, because no commit is decided before the receiver has all of it. The receiver has a worker write what
+ * comes to a file, and the new replica is made from that.
  *
  * The source adds up the checksum of what it reads. If that is wrong, it does not send the last part, without which
  * the receiver stores nothing.

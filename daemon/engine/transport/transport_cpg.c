@@ -222,7 +222,7 @@ static void pairs_close(struct engine *e)
 	}
 }
 
-/* corosync does not encrypt any more */
+/* Falls back to TCP, because corosync no longer encrypts */
 static void pairs_give_up(struct engine *e)
 {
 	LIST_EACH (p, &e->pairs, entry) {
@@ -233,7 +233,7 @@ static void pairs_give_up(struct engine *e)
 	pairs_close(e);
 }
 
-/* With all nodes of the nodelist */
+/* Adds a pair for each node of the nodelist */
 static int pairs_add(struct engine *e)
 {
 	const struct cluster_node *node;
@@ -281,7 +281,7 @@ static void cpg_close(struct engine *e)
 	transport_tcp.close(e);
 }
 
-/* The next flush decides how it is reached */
+/* The next flush decides how the peer is reached */
 static void cpg_peer_set(struct engine *e, uint32_t pnn, const struct core_peer *known)
 {
 	struct pair *p = pair_of(e, pnn);
@@ -350,12 +350,12 @@ void pair_leave_tcp(struct pair *p)
 	core_peer_down(p->engine->core, pnn_of(p->pnn));
 }
 
-/* By which way a peer is reached now */
+/* Chooses CPG or TCP for a peer */
 static void pair_settle(struct pair *p)
 {
 	if (p->known.inc.boot_id == 0)
 		return;
-	/* What its group has reported already counts, or a new peer would have TCP for a moment */
+	/* Read the group's pending events first, or a new peer would use TCP for a moment */
 	if (!p->is_there && !p->is_tcp && p->is_joined && !group_dispatch(p))
 		return;
 	if (p->is_there && p->state == PAIR_DOWN && !p->is_retry_armed)

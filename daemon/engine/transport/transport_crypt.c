@@ -28,7 +28,7 @@ static void way_begin(struct crypt_way *w, bool is_aes, const uint8_t key[CRYPT_
 		crypto_aead_aes256gcm_beforenm(&w->aes, w->key);
 }
 
-/* After each frame */
+/* Advances the nonce after each frame, and the key when that is due */
 static void way_next(struct crypt_way *w, bool is_aes)
 {
 	uint8_t key[CRYPT_KEY];

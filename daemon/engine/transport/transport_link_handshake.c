@@ -13,7 +13,7 @@
 #include <sys/socket.h>
 #include "daemon/common/log.h"
 
-/* A few bytes on a new connection: there is room for them, or something is wrong with it */
+/* Sends a few bytes on a new connection. If they do not fit its buffer, it is broken. */
 static bool link_send_small(struct link *l, const struct writer *w)
 {
 	ssize_t n = w->failed ? -1 : send(l->fd, w->p, w->len, MSG_NOSIGNAL | MSG_DONTWAIT);
@@ -139,12 +139,12 @@ static void link_got_hello(struct link *l, struct slice frame)
 		link_answer(l, p);
 		return;
 	}
-	/* The group will report it soon; until then only its end is of interest */
+	/* The group will report the peer soon; until then, watch only for a hang-up */
 	link_move(l, LINK_STRANGER, "its HELLO is of an unknown daemon");
 	link_poll(l, 0);
 }
 
-/* What is behind the other's PROOF, and behind ours, is encrypted */
+/* Starts encryption, which covers all that follows each side's PROOF */
 static int link_encrypt(struct link *l, const struct peer *p, size_t proof_len)
 {
 	const uint8_t *own = l->transport->key;
@@ -171,7 +171,7 @@ static int link_encrypt(struct link *l, const struct peer *p, size_t proof_len)
 	return 0;
 }
 
-/* The answer to a PROOF of that length: ours, if it is still owed, and RECEIVED */
+/* Answers a PROOF of that length: sends ours if it is still owed, and RECEIVED */
 static void link_send_received(struct link *l, const struct peer *p, size_t proof_len)
 {
 	uint64_t received = core_peer_received(l->transport->engine->core, pnn_of(l->pnn));

@@ -44,8 +44,8 @@ static void transport_pause(struct transport *t)
 	transport_poll(t, 0);
 }
 
-/* Of too many strangers the oldest goes; one that comes from a peer's address only when all do, or
- * whoever can reach the port could keep the peers from ever getting through */
+/* Closes the oldest unauthenticated connection if there are too many. One from a peer's address goes only if all
+ * are, or anybody who can reach the port could lock the peers out. */
 static void transport_limit_half_open(struct transport *t)
 {
 	struct link *oldest = NULL;

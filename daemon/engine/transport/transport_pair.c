@@ -4,10 +4,10 @@
  *
  * corosync reports which node has sent a message, and is where the engines' secrets come from too,
  * so there is nothing to prove. Within one membership of the group nothing is lost or overtaken;
- * the numbers find out if that is ever wrong, and the link begins anew.
+ * sequence numbers detect if that is ever wrong, and the link begins again.
  *
  * A message is sent from the core's queue, and its packets are given to the core where libcpg has
- * them; only what has not come as a whole, or is held, is copied.
+ * them; only an incomplete or held packet is copied.
  */
 #include "transport_pair.h"
 
@@ -21,8 +21,8 @@
 
 enum { MESSAGE_HELLO = 1, MESSAGE_DATA = 2 };
 enum {
-	PAIR_BUFFER = 256 * 1024, /* kept when it is empty */
-	PAIR_RETRY_MS = 5,	  /* corosync takes nothing now */
+	PAIR_BUFFER = 256 * 1024, /* an empty buffer of this size is not freed */
+	PAIR_RETRY_MS = 5,	  /* while corosync accepts no messages */
 	PAIR_ANSWER_MS = 1000,
 	PAIR_FAILED_MS = 200,
 };
@@ -32,7 +32,7 @@ static bool pair_is_lower(const struct pair *p)
 	return p->engine->pnn < p->pnn;
 }
 
-/* False: not now, and the next flush is due later */
+/* False: not sent; a later flush tries again */
 static bool pair_send(struct pair *p, const struct writer *head, struct slice packets)
 {
 	const struct iovec iov[] = {
@@ -85,7 +85,7 @@ static void pair_fail(struct pair *p, const char *why)
 	pair_retry_later(p, PAIR_FAILED_MS);
 }
 
-/* Both know each other's link */
+/* Brings the link up, once each side knows the other's link number */
 static void pair_up(struct pair *p)
 {
 	uint64_t received = p->hello.received;
@@ -123,7 +123,7 @@ void pair_begin(struct pair *p, bool is_again)
 	if (!pair_is_lower(p) && !pair_has_greeted(p)) {
 		if (is_again)
 			pair_greet(p, 0, 0);
-		/* Perhaps a loss was reported only here, and for the lower one the link is up */
+		/* Perhaps a loss was reported only here, and for the lower node the link is up */
 		if (!p->is_retry_armed)
 			pair_retry_later(p, PAIR_ANSWER_MS);
 		return;
@@ -195,7 +195,7 @@ static void pair_hand_over(struct pair *p, struct slice *bytes)
 	}
 }
 
-/* It grows as bytes arrive, never by a packet's length alone */
+/* Appends to the buffer, which grows as bytes arrive, and never by a packet's announced length */
 static void pair_keep(struct pair *p, struct slice bytes)
 {
 	size_t have = p->end - p->start, size = p->size == 0 ? PAIR_BUFFER : p->size;
@@ -330,7 +330,7 @@ void pair_output(struct pair *p)
 		if (!p->is_full)
 			core_peer_output(p->engine->core, pnn_of(p->pnn), run);
 		len = run[0].len < PAIR_MESSAGE ? run[0].len : PAIR_MESSAGE;
-		/* The peer has to be sent how far this node is, or both may wait for ever */
+		/* The peer must learn how much this node has read, or both may wait for ever */
 		if (len == 0 && p->taken - p->taken_reported < PAIR_WINDOW / 4)
 			return;
 		if (!pair_send_data(p, slice_of(run[0].p, len)))

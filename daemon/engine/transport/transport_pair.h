@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * transport_pair.h: the packets of one pair of nodes over corosync's CPG. What it means for the
- * peer (whether this or TCP is used) is transport_cpg.c's.
+ * transport_pair.h: the packets of one pair of nodes over corosync's CPG. transport_cpg.c decides whether a peer is
+ * reached this way or by TCP.
  *
- * Each pair has a group of its own, whose other member is all that a message is for. Messages, all
+ * Each pair has a group of its own, so each message is meant for the other member. Messages, all
  * integers in the host's byte order:
  *
  *   HELLO  u32 1, u32 version, u64 boot id, u64 boot id of the receiver, u64 link, u64 answers,
@@ -29,13 +29,13 @@ enum {
 	PAIR_DATA_LEN = 4 + 4 + 8 + 8,
 	/* A message that fits one frame of corosync's (64 KiB with knet), whatever stands before it */
 	PAIR_MESSAGE = 60 * 1024,
-	/* What a message takes up in a queue of corosync's beside its packets, or less */
+	/* An upper bound for a message's overhead in corosync's queues */
 	PAIR_COST = 256,
 	/* Once a process has left 1 MiB unread (IPC_REQUEST_SIZE in corosync's lib/util.h), corosync
 	 * keeps the rest in its own memory, without a bound (msg_send_or_queue() in exec/ipc_glue.c).
 	 * Both what comes and what a member has sent itself have to be read. */
 	PAIR_WINDOW = 384 * 1024,
-	/* Own messages that corosync has not sent yet. More would only wait, and later they are one.
+	/* The limit on own messages that corosync has not sent yet. More would only wait, and can be sent as one later.
 	 * (With hundreds libqb spins until corosync has seen them.) */
 	PAIR_MESSAGES = 16,
 };
@@ -47,7 +47,7 @@ struct pair_hello {
 
 enum pair_state {
 	PAIR_DOWN,
-	PAIR_GREETED, /* the lower one: an answer is awaited */
+	PAIR_GREETED, /* the lower node awaits an answer */
 	PAIR_UP,
 };
 
@@ -59,7 +59,7 @@ struct pair {
 	struct cpg_members members;
 	bool is_joined;
 	bool is_there; /* the other's engine is in the group */
-	bool is_tcp;   /* it is TCP's peer */
+	bool is_tcp;   /* the peer is reached by TCP */
 	bool is_woken, is_resumed;
 	struct core_peer known; /* boot id 0: the core knows none */
 
@@ -86,21 +86,21 @@ struct pair {
 
 /* A message of the group has come */
 void pair_delivered(struct pair *p, uint32_t nodeid, struct slice message);
-/* The peer is known and in the group: greets it, or answers it if it has greeted. is_again: asks it
- * to if it has not. */
+/* Greets a peer that is known and in the group, or answers its greeting. is_again: also asks the peer for a missing
+ * greeting. */
 void pair_begin(struct pair *p, bool is_again);
-/* No packet comes or goes any more; the core has to know */
+/* Takes the link down, and informs the core */
 void pair_end(struct pair *p);
 /* Offers a held packet again */
 void pair_resume(struct pair *p);
 /* Sends what the core has for this peer */
 void pair_output(struct pair *p);
 
-/* transport_cpg.c: TCP has this peer no more */
+/* transport_cpg.c: stops using TCP for this peer */
 void pair_leave_tcp(struct pair *p);
-/* Has the next flush look after it */
+/* Schedules the pair for the next flush */
 void pair_wake(struct pair *p);
-/* ... after a pause, in place of an earlier one */
+/* The same after a pause; replaces an earlier timer */
 void pair_retry_later(struct pair *p, uint32_t ms);
 void pair_retry_cancel(struct pair *p);
 

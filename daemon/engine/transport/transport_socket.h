@@ -6,13 +6,13 @@
 #include <netinet/in.h>
 #include "transport_link.h"
 
-/* One that connects, or that was accepted: no delay, and a time-out for a silent peer */
+/* Sets up an outgoing or accepted socket: no delay, and a timeout for a silent peer */
 void socket_tune(const struct transport *t, int fd);
 
 /* text: a number, not a name. 0 or -EINVAL */
 int socket_address_parse(const char *text, uint16_t port, struct sockaddr_storage *address,
 			 socklen_t *len);
-/* Without the port; "" if it has no text */
+/* Formats an address without its port; "" if that fails */
 void socket_address_text(const struct sockaddr_storage *address, socklen_t len,
 			 char text[INET6_ADDRSTRLEN]);
 

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * waits.c: the list of waits. It is made anew each second (waits_find.c); what is in it again keeps
- * its place in the log, which reports it after 3, 6, 12 ... seconds, and when it is over.
+ * waits.c: the list of waits. It is rebuilt each second (waits_find.c); a wait that lasts is logged after 3, 6, 12 ...
+ * seconds, and when it is over.
  *
- * Each is reported as a sentence: what waits for what, which process has it, and what ends that if
+ * Each is reported as a sentence: what waits for what, which process has it, and the fix if
  * it does not end by itself. As JSON, in the list "waiting.list" of the status:
  *
  *  { "kind": "lock" | "record" | "view" | "attach" | "commit" | "push" | "traverse" | "retry" | "samba-lock",
@@ -187,7 +187,7 @@ static bool wait_is_for_floor(const struct clients *s, const struct wait *x)
 	       x->node[0] == s->leader;
 }
 
-/* Its node has not answered waits_ask(), as an older release never does */
+/* The holder's node has not answered waits_ask(), as an older release never does */
 static bool holder_may_wait(const struct wait *x)
 {
 	return x->kind == WAIT_SAMBA && x->holder.state == '?';

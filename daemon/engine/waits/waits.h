@@ -3,9 +3,9 @@
  * waits.h: what waits on this node or because of it, for what, since when, and which process has
  * it.
  *
- *   waits.c       the list: made anew each second; the log and `cotdb status` show it
- *   waits_find.c  what goes into it
- *   waits_samba.c those of them that wait for one of Samba's own locks
+ *   waits.c         the list: rebuilt each second; the log and `cotdb status` show it
+ *   waits_find.c    what goes into it
+ *   waits_samba.c   those of them that wait for one of Samba's own locks
  *   waits_report.c  what the node that keeps others waiting sends them
  */
 #ifndef COTDB_WAITS_H
@@ -16,7 +16,7 @@
 #include "daemon/engine/store/store_scan.h"
 #include "lib/samba_record.h"
 
-/* What has waited for less is no news */
+/* Shorter waits are not reported */
 #define WAITS_REPORT_AFTER_MS 3000U
 
 enum wait_kind {
@@ -35,7 +35,7 @@ enum wait_kind {
 enum { WAIT_NAMED = 8, WAITS_MAX = 32, WAITS_WORKERS = 64, WAIT_FILE_SIZE = 512 };
 enum { SAMBA_DATABASES = 2, SAMBA_LOCKS_MAX = 16, SAMBA_KEY_MAX = 32 };
 
-/* Waits for one thing that one process has are one */
+/* Waits for the same thing and the same holder share one entry */
 struct wait {
 	enum wait_kind kind;
 	uint32_t db_id;
@@ -45,7 +45,7 @@ struct wait {
 	char name[CORE_NAME_SIZE]; /* the database's */
 	enum answer_cause cause;   /* WAIT_RETRY: why the oldest one has failed */
 	char text[CONTROL_TEXT_SIZE];
-	char file[WAIT_FILE_SIZE]; /* WAIT_SAMBA: that is locked; "": none, or it is not known */
+	char file[WAIT_FILE_SIZE]; /* WAIT_SAMBA: the locked file; "": none, or unknown */
 
 	uint64_t since_ms;     /* the oldest */
 	uint64_t calls;	       /* of this node's clients */
@@ -77,15 +77,15 @@ struct samba_suspect {
 	struct samba_process holder;
 	uint64_t epoch, rsn;
 	uint64_t first_ms,
-	    proven_ms; /* it was held from the one to the other; 0: it is only a hint yet */
+	    proven_ms; /* the span in which it was seen held; 0: only a hint so far */
 	uint64_t checked_ms;
 };
 
 struct waits {
 	struct wait list[WAITS_MAX];
-	size_t n, more; /* more: that there was no room for */
+	size_t n, more; /* more: the waits that did not fit */
 	LIST_HEAD(, waits_report) reported;
-	size_t next_client;			     /* slot of the client to look at next */
+	size_t next_client;			     /* slot of the client to check next */
 	struct client_blocked worker[WAITS_WORKERS]; /* of the daemon's own */
 	size_t worker_n;
 	struct store_scan scan[SAMBA_DATABASES];
@@ -98,7 +98,7 @@ struct waits {
 int waits_open(struct clients *s);
 void waits_close(struct clients *s);
 void waits_second(struct clients *s, uint64_t now_ms);
-/* The wait with these four, made if need be; NULL: there is no room */
+/* Finds or adds the wait with this kind, database, node and holder; NULL: the list is full */
 struct wait *waits_get(struct waits *w, enum wait_kind kind, uint32_t db_id, uint32_t pnn,
 		       pid_t holder, uint64_t since_ms);
 void wait_add_node(struct wait *x, uint32_t pnn);
@@ -126,12 +126,12 @@ struct waits_holder {
 };
 void waits_report_send(struct clients *s, uint32_t pnn, uint32_t db_id, struct slice key,
 		       const struct waits_holder *h);
-/* What was reported to this node about a key lately; NULL: nothing */
+/* The holder that another node has recently reported for a key, or NULL */
 const struct waits_holder *waits_reported_holder(const struct waits *w, uint32_t db_id,
 						 struct slice key);
 /* Asks another node for its waits_samba_holder(), and returns its last answer; NULL: there is none */
 const struct waits_holder *waits_ask(struct clients *s, uint32_t pnn, pid_t pid);
-/* Forgets what is old, and calls f for the others */
+/* Drops the expired reports, and calls f for the rest */
 void waits_reports_each(struct clients *s, uint64_t now_ms,
 			void (*f)(void *arg, uint32_t db_id, struct slice key,
 				  const struct waits_holder *h),

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * waits_find.c: looks for what waits: locks that the engine wants for calls and for other nodes,
+ * waits_find.c: finds the waits: locks that the engine wants for calls and for other nodes,
  * calls whose record another node has, clients that wait inside libtdb without a request to the
  * daemon, the daemon's own workers, attaches, commits and pushes.
  *
- * To look at a client costs some ten microseconds, so of very many only a part is looked at in one
- * second, more when something waits already.
+ * Checking a client costs some ten microseconds. So with very many, only some are checked each second, and more when
+ * something waits already.
  */
 #include "waits.h"
 
@@ -30,7 +30,7 @@ static void waits_report_to_all(struct finding *f, uint32_t db_id, struct slice 
 		waits_report_send(f->s, who->node[i].v, db_id, key, h);
 }
 
-/* The daemon has it for itself: frozen, unless it works on it, and then not for long */
+/* If the daemon itself is the holder, the database is frozen; its other locks are brief */
 static struct wait *wait_of_holder(struct finding *f, uint32_t db_id, const struct store_holder *h,
 				   uint64_t since_ms)
 {
@@ -55,10 +55,10 @@ static void find_lock(void *arg, uint32_t db_id, struct slice key, uint64_t sinc
 
 	core_waiters(f->s->engine->core, db_id, key, &who);
 	if (who.calls == 0 && who.node_n == 0)
-		return; /* it is deleted later, and not missed */
+		return; /* only a deletion waits, which nobody misses */
 	store_key_holder(f->s->engine, db_id, key, &h.process);
 	if (h.process.pid == 0)
-		return; /* given back just now */
+		return; /* released just now */
 	if (!h.process.is_daemon)
 		waits_report_to_all(f, db_id, key, &who, &h);
 	if (since_ms + WAITS_REPORT_AFTER_MS > f->now_ms)
@@ -96,7 +96,7 @@ static void find_call(void *arg, uint32_t db_id, struct slice key, const struct 
 	struct wait *x;
 
 	if (who->is_locked || waits_reported_holder(f->w, db_id, key) != NULL)
-		return; /* that is found above */
+		return; /* listed by the functions above */
 	x = waits_get(f->w, f->s->is_active ? WAIT_RECORD : WAIT_VIEW, db_id, CORE_UNKNOWN_PNN, 0,
 		      who->oldest_ms);
 	if (x != NULL)
@@ -105,7 +105,7 @@ static void find_call(void *arg, uint32_t db_id, struct slice key, const struct 
 
 /* ---- processes that wait by themselves ---- */
 
-/* True: it waits, as it did when it was looked at last, or from now on */
+/* Returns whether the process is blocked. since_ms restarts unless it is the same wait as at the last check. */
 static bool blocked_update(struct finding *f, struct client_blocked *b, bool is_known)
 {
 	struct store_blocked now;

@@ -6,7 +6,7 @@
  *   u32 db, u32 pnn and u32 pid of the process that has the record locked, u8 its state, u8 hops,
  *   text program, block key
  *
- * It is sent again each second while it lasts, and forgotten when it is not. A node that has
+ * It is sent again each second while the wait lasts, and expires otherwise. A node that has
  * received it passes it on to the nodes that it keeps waiting itself; hops ends that where nodes
  * wait for each other.
  *
@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include "daemon/engine/controls/control_handlers.h"
 
-#define REPORT_VALID_MS 3500U /* one may be late */
+#define REPORT_VALID_MS 3500U /* allows for a late report */
 #define REPORTS_MAX	1024U
 #define HOPS_MAX	4U
 #define DB_PROCESS	0U

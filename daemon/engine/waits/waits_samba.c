@@ -57,7 +57,7 @@ void waits_samba_holder(struct clients *s, pid_t pid, struct store_holder *h)
 		store_process(pid, h);
 }
 
-/* Samba leaves a dead one in the list until it is its turn */
+/* Samba leaves a dead waiter in the list until it is its turn */
 static bool waiter_next_here(const struct engine *e, struct cursor *waiters,
 			     struct samba_process *p)
 {
@@ -176,7 +176,7 @@ static void suspect_report(struct clients *s, const struct samba_suspect *one,
 			x->pid[x->processes] = p.pid;
 }
 
-/* False: it is cleared */
+/* False: the lock is no longer suspect */
 static bool suspect_check(struct clients *s, struct samba_suspect *x, uint64_t now_ms)
 {
 	struct engine *e = s->engine;
@@ -194,7 +194,7 @@ static bool suspect_check(struct clients *s, struct samba_suspect *x, uint64_t n
 		return false;
 	if (h.dmaster.v == e->pnn)
 		x->proven_ms = now_ms;
-	else if (h.rsn != x->rsn) /* it has been here since the last look */
+	else if (h.rsn != x->rsn) /* it has been here since the last check */
 		x->proven_ms = x->checked_ms;
 	if (x->proven_ms == 0 || now_ms >= x->proven_ms + UNPROVEN_MS)
 		return false;

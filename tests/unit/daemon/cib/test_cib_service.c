@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * test_cib_service.c: what stands around the daemon: orders and places in all the ways in which a CIB
- * can say them, stickiness, and resources that have failed.
+ * test_cib_service.c: the resources around the daemon: order and colocation in all forms that a CIB allows, stickiness,
+ * and resources that have failed.
  */
 #include "cib_rows.h"
 #include "tools/check/fix_layout.h"

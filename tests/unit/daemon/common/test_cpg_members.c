@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * test_cpg_members.c: who counts in a group, while corosync tells of changes and rings in the order
+ * test_cpg_members.c: which members count in a group, while corosync reports changes and rings in the order
  * in which its exec/cpg.c does (cpg_sync_activate()): who has left, who has joined, the ring.
  */
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* test_space.c: how much room is needed, and what is said when there is less */
+/* test_space.c: how much free space is needed, and the messages when there is less */
 #include <errno.h>
 #include <fcntl.h>
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* test_choose.c: which content of a persistent database counts when members meet */
+/* test_choose.c: which version of a persistent database counts when members meet */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -170,7 +170,7 @@ static void test_recalled(void **state)
 	assert_int_equal(x.source.v, 1);
 	assert_true(content_covers(&x.content, &x.past, &mine));
 	assert_false(content_covers(&x.content, &x.past, &other)); /* of another part */
-	c->view->member[1].boot_id = 73; /* it was started anew, and may have missed some */
+	c->view->member[1].boot_id = 73; /* it was started again, and may have missed some */
 	assert_true(choose(c, &db, &(struct core_content){ 0 }, &x));
 	assert_false(content_covers(&x.content, &x.past, &mine));
 	membership_free(c);

@@ -189,7 +189,7 @@ static void test_fencing_after_a_loss_of_quorum(void **state)
 	core_quorum(c, true, ring, two_nodes, 1);
 	assert_int_equal(wait_for_request(&w), 30000);
 	core_free(c);
-	/* the wait for a supervisor that is there begins anew, too */
+	/* the wait for a supervisor that is there begins again, too */
 	c = node_left(&w, true, true, true);
 	core_tick(c);
 	w.now += 8000;

@@ -66,7 +66,7 @@ static void test_order(void **state)
 	assert_int_equal(core_restore_push(&all, x, srvid), CORE_RESTORE_NOT_WIPED);
 	assert_int_equal(core_restore_commit(x, 1, &duty), CORE_RESTORE_NOT_WHOLE);
 	assert_int_equal(core_restore_add(x, slice_of("abc", 3), 2, 1000), 0);
-	/* begun and wiped anew, in the middle: what has come is forgotten, and more may come */
+	/* begun and wiped again, in the middle: what has come is forgotten, and more may come */
 	core_restore_begin(x);
 	assert_int_equal(core_restore_wipe(x), CORE_RESTORE_GRANTED);
 	assert_int_equal(core_restore_add(x, slice_of("de", 2), 1, 1000), 0);

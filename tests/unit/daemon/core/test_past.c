@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* test_past.c: what a supervisor tells a new engine, what it writes to disk, and when */
+/* test_past.c: what a supervisor reports to a new engine, what it writes to disk, and when */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

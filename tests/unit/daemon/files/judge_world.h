@@ -18,7 +18,7 @@ extern char db_path[96]; /* of the file, which may not be there */
 
 /* Opens it, or makes it */
 struct tdb_context *db_open(int flags, int hash_size);
-/* Makes it anew, with RECORDS records of many lengths, others, and free space between them */
+/* Makes it again, with RECORDS records of many lengths, others, and free space between them */
 struct tdb_context *db_new(void);
 /* The key of record i, in text */
 TDB_DATA db_key(unsigned int i, char text[16]);
@@ -32,7 +32,7 @@ void expect_records(struct tdb_context *tdb, unsigned int n);
 /* All that is lost has to be what a process that was killed in a commit leaves */
 void expect_whole(struct tdb_context *tdb);
 
-/* Around the tests of a program: the folder of the file */
+/* Around the tests of a program: the directory of the file */
 int judge_setup(void **state);
 int judge_teardown(void **state);
 

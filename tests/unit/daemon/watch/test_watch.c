@@ -167,7 +167,7 @@ static void test_what_is_a_fault(void **state)
 	assert_string_equal(first_fault(), "no share has its directory");
 }
 
-/* A letter for each other node: its mount at that folder works or fails, or it has none */
+/* A letter for each other node: its mount at that directory works or fails, or it has none */
 static void receive_mounts(const char *directory, const char *nodes)
 {
 	static struct serving_mounts sent, received;
@@ -654,7 +654,7 @@ static void test_check_awaits_the_end_of_changes(void **state)
 	assert_int_equal(check_start_ms(60000), 10000);
 }
 
-/* The job's leash had the descriptor of that file, so the scheduler was asked anew at each check */
+/* The job's kill pipe had the descriptor of that file, so the scheduler was asked again at each check */
 static void test_check_gets_its_memory(void **state)
 {
 	char *kept;

@@ -5,7 +5,7 @@
 
 #include "daemon/watch/watch.h"
 
-/* Makes an empty folder, for which each '@' in the texts below stands */
+/* Makes an empty directory, for which each '@' in the texts below stands */
 struct watch *watch_world_open(void);
 void watch_world_close(struct watch *w);
 /* Lent until the next call */

@@ -278,7 +278,7 @@ static void test_tentative(void **state)
 	book_free(&b);
 }
 
-/* After a list is read anew, what it has not named is gone */
+/* After a list is read again, what it has not named is gone */
 static void test_listed_again(void **state)
 {
 	struct address_book b;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* test_address_link.c: when an address is barred from a node (daemon/engine/addresses/address_link.c) */
+/* test_address_link.c: when an address is excluded from a node (daemon/engine/addresses/address_link.c) */
 #include <errno.h>
 #include <setjmp.h>
 #include <stdarg.h>

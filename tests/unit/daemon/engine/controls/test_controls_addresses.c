@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* test_controls_addresses.c: controls about addresses that move, and about the connections of Samba's clients */
+/* test_controls_addresses.c: controls about service addresses, and about the connections of Samba's clients */
 #include "tests/unit/daemon/engine/clients/client_peer.h"
 #include "tests/unit/host_order.h"
 

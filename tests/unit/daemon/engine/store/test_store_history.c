@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* test_store_history.c: the past of a persistent database's content, and the note that has it */
+/* test_store_history.c: the history of a persistent database's version, and the note that holds it */
 #include "persistent_world.h"
 
 #include <errno.h>

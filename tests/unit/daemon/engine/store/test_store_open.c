@@ -110,7 +110,7 @@ static void test_unconverted(void **state)
 	assert_null(store_db_damage(&w->engine, P));
 }
 
-/* The folder has files of other nodes' numbers: the one that was committed to last is copied, with
+/* The directory has files of other nodes' numbers: the one that was committed to last is copied, with
  * its past. What ctdbd has left in the words of the generation does not make one the last. */
 static void test_other_numbers(void **state)
 {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* test_store_saved.c: what is kept of a persistent database's file that is replaced, and full disks */
+/* test_store_saved.c: the saved file of a persistent database that is replaced, and full disks */
 #include "persistent_world.h"
 #include "tests/unit/qemu.h"
 

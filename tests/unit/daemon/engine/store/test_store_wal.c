@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * test_store_wal.c: what an engine makes of the files that one before it has left with a log, whoever has been at them
+ * test_store_wal.c: how an engine recovers files that its predecessor has left with a log, whoever has changed them
  * since. test_wal_power.c has the losses of power.
  */
 #include "persistent_world.h"
