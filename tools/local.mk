@@ -15,10 +15,10 @@ libtools_a_SOURCES = \
 	tools/common/json_print.c tools/common/json_print.h \
 	tools/common/name.c tools/common/name.h \
 	tools/common/progress.c tools/common/progress.h \
-	tools/common/service_address.c tools/common/service_address.h \
 	tools/common/quote.c tools/common/quote.h \
 	tools/common/run.c tools/common/run.h \
 	tools/common/saved_text.c tools/common/saved_text.h \
+	tools/common/service_address.c tools/common/service_address.h \
 	tools/common/service_address_probe.c \
 	tools/common/tar.c tools/common/tar.h \
 	tools/common/text_list.c tools/common/text_list.h \
