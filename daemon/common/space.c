@@ -170,7 +170,7 @@ void space_advice(const struct space *s, char *text, size_t size)
 		snprintf(text, size, "%s; check the disk and the kernel's log", what);
 	else
 		snprintf(text, size,
-			 "%s disk space: %s; free some space there, or enlarge the file system",
+			 "%s disk space: %s; free some space there, or enlarge the filesystem",
 			 s->level == SPACE_SHORT ? "out of" : "low on", what);
 }
 

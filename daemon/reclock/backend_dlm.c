@@ -56,7 +56,7 @@ static enum core_reclock_result lockspace_open(struct reclock *r)
 	if (rc != EEXIST)
 		return backend_down(r, rc, "cannot join lockspace %s (is dlm_controld running?)",
 				    name);
-	return backend_fail(r, 0, "lockspace %s belongs to a file system; choose another name",
+	return backend_fail(r, 0, "lockspace %s belongs to a filesystem; choose another name",
 			    name);
 }
 

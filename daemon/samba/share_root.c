@@ -104,7 +104,7 @@ static void roots_note_mounts(struct share_roots *r, struct places *all)
 
 		if (a != b && mounts_may_be_one(a, b))
 			r->at_best = verdict_of(r, SHARE_ROOT_UNKNOWN,
-						"a file system may be mounted twice, once for",
+						"a filesystem may be mounted twice, once for",
 						all->list[i].section);
 	}
 }

@@ -76,7 +76,7 @@ static void depth_report(const struct check *c, const struct cib_primitive *p,
 
 	cib_findings_add(c->f, CIB_RULE_FILESYSTEM_MONITOR, 0,
 			 "%s has " DEPTH "=" DEPTH_WRITE
-			 ", which fails when the file system is full",
+			 ", which fails when the filesystem is full",
 			 shown(p->id));
 	if (id.text[0] == '\'') /* no valid id has anything to quote */
 		return;

@@ -84,7 +84,7 @@ static const char *device_number_counts(const struct share *s)
 	if (strcmp(algorithm_of(s), "next_module") == 0)
 		return "fileid:algorithm = next_module";
 	if (share_fileid_skips(s->conf, s->section, s->mount))
-		return "a fileid:fstype or fileid:mntdir list excludes its file system";
+		return "a fileid:fstype or fileid:mntdir list excludes its filesystem";
 	return NULL;
 }
 

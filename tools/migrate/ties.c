@@ -570,7 +570,7 @@ void migrate_ties_write(struct migrate_old *old, struct migrate_writer *w)
 	migrate_write_plan(w, &plan);
 	if (!needs_any)
 		migrate_comment(w,
-				"ctdbd was not tied to a file system. If a clone mounts it, cotdb "
+				"ctdbd was not tied to a filesystem. If a clone mounts it, cotdb "
 				"migrate --filesystem=CLONE adds the order and the colocation.");
 	addresses_write(old, w);
 }

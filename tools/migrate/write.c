@@ -128,7 +128,7 @@ static void lock_param(struct migrate_writer *w, struct layout_object *p)
 	if (!setting_param(w, p, "recovery_lock", MIGRATE_LOCK, migrate_lock))
 		migrate_comment(w, "ctdbd had no lock. Add 'recovery_lock=DIR/.cotdb/lock', where "
 				   "DIR is the mount point of the cluster "
-				   "file system: it proves that the nodes share that file system.");
+				   "filesystem: it proves that the nodes share that filesystem.");
 }
 
 static void log_params(struct migrate_writer *w, struct layout_object *p)
@@ -185,7 +185,7 @@ static void cotdb_write(struct migrate_writer *w)
 	migrate_write_plan(w, &plan);
 	if (!w->carried.has_constraints && spec.n_filesystems == 0)
 		migrate_comment(
-		    w, "The clone that mounts the cluster file system must start first: cotdb "
+		    w, "The clone that mounts the cluster filesystem must start first: cotdb "
 		       "migrate --filesystem=CLONE adds the order and the colocation.");
 }
 

@@ -16,7 +16,7 @@
       --realtime              corosync, and so cotdb, has real-time priority as on a real node
       --local-opens           with --samba: each node keeps smbXsrv_open_global.tdb to itself
       --param NAME=VALUE      option of the daemon (several times)
-      --fs DIR                the directory that stands for the cluster file system
+      --fs DIR                the directory that stands for the cluster filesystem
       --filesystem KIND       a real one instead, with the settings of doc/filesystems.md: glusterfs or
                               cephfs (mounted), vfs_glusterfs or vfs_ceph (with --samba: through Samba's
                               modules). --token is then 3000, and --timeout 300
@@ -75,7 +75,7 @@ use names that tell nothing of the order (tests/system/cluster/harness.py).
 Every node has its own pid, mount, uts, ipc and net namespaces; its own /etc, /var/lib and
 /var/cache laid over the host's, and /var/log (all kept over reboots, on the host in
 SANDBOX_DIR/nodes/nodeK); /run, /tmp and /dev/shm (new at every boot); /usr with cotdb as built from
-this checkout laid over the host's; the rest is the host's file system. SANDBOX_DIR/nodes/nodeK/run is
+this checkout laid over the host's; the rest is the host's filesystem. SANDBOX_DIR/nodes/nodeK/run is
 the node's /run as seen from the host while the node is on, so programs outside reach for instance
 nodes/node1/run/ctdb/ctdbd.socket (the daemon sees their pid as 0).
 

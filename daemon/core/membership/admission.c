@@ -133,7 +133,7 @@ bool admission_step_aside(struct core *c)
 {
 	static const char *const odd =
 	    "recovery lock mismatch: most nodes see a different lock than this node, where the "
-	    "file is not on the shared cluster file system or its locks are local";
+	    "file is not on the shared cluster filesystem or its locks are local";
 
 	if (!leader_is_outnumbered(c))
 		return false;

@@ -372,7 +372,7 @@ void gate_reclock_probe(struct core *c, uint64_t digest, struct pnn holder)
 	} else {
 		core_log(c, CORE_LOG_ERROR,
 			 "cannot test the recovery lock yet: earlier attempts hang; retrying when "
-			 "they return; check the cluster file system | tries=%zu",
+			 "they return; check the cluster filesystem | tries=%zu",
 			 c->membership->reclock.asked_n);
 		c->membership->reclock.owed_digest = digest;
 		c->membership->reclock.owed_holder = holder;

@@ -37,7 +37,7 @@ static void reclock_forget(struct reclock *r)
 static void reclock_kill(struct reclock *r, const char *why)
 {
 	log_warning("killing cotdb-reclock, which releases the recovery lock; it is restarted; "
-		    "check the cluster file system | waiting=%zu error=%s",
+		    "check the cluster filesystem | waiting=%zu error=%s",
 		    r->requests_n, why);
 	channel_close(&r->helper.channel);
 	reclock_forget(r);

@@ -70,8 +70,9 @@ int32_t control_get_public_ip_info(struct control_request *r, struct control_ans
 		return control_refuse(a, "malformed address");
 	address = book_find(b, &ip);
 	if (address == NULL)
-		return control_refuse(a, "not a public address: Pacemaker's configuration does not "
-					 "tie it to smbd, and service_addresses does not list it");
+		return control_refuse(a,
+				      "not a service address: Pacemaker's configuration does "
+				      "not tie it to smbd, and service_addresses does not list it");
 	link = address->is_here ? book_link_named(b, address->here) : NULL;
 	info.ip = (struct ctdb_public_ip){ address->pnn, address->ip };
 	if (link != NULL) {
@@ -148,7 +149,7 @@ int32_t control_move_address(struct control_request *r, struct control_answer *a
 int32_t control_list_addresses(struct control_request *r, struct control_answer *a)
 {
 	(void)r;
-	return control_refuse(a, "the public addresses come from Pacemaker's configuration and "
+	return control_refuse(a, "the service addresses come from Pacemaker's configuration and "
 				 "from service_addresses; cotdb follows changes automatically");
 }
 

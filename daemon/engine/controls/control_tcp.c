@@ -123,7 +123,7 @@ static int32_t refuse_fixed(struct control_answer *a, const struct ctdb_address 
 	char text[CTDB_ADDRESS_TEXT_SIZE];
 
 	ctdb_address_text(ip, text);
-	return control_refuse(a, "%s is not a public address", text);
+	return control_refuse(a, "%s is not a service address", text);
 }
 
 /* addtickle. ctdbd refuses other addresses, too. */

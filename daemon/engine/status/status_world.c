@@ -116,7 +116,7 @@ json *status_warnings_json(struct engine *e)
 		json_object_array_add(
 		    list, json_object_new_string(
 			      "no recovery lock is configured: a node that does not share the "
-			      "cluster file system can join unnoticed; set recovery_lock"));
+			      "cluster filesystem can join unnoticed; set recovery_lock"));
 	if (space_is_short(e))
 		json_object_array_add(
 		    list,

@@ -64,7 +64,7 @@ bool store_has_space(const char *dir, uint64_t needed)
 	if (free_bytes >= needed)
 		return true;
 	log_error("not enough free space for a database; free some space there, or enlarge the "
-		  "file system | dir=%s free_bytes=%" PRIu64 " needed_bytes=%" PRIu64,
+		  "filesystem | dir=%s free_bytes=%" PRIu64 " needed_bytes=%" PRIu64,
 		  dir, free_bytes, needed);
 	return false;
 }

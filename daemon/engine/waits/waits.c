@@ -269,7 +269,7 @@ static void fix_text(const struct clients *s, const struct wait *x, char *text, 
 	if (x->kind == WAIT_RETRY)
 		text_add(text, size, "%s", answer_row(x->cause)->fix);
 	if (wait_is_for_floor(s, x))
-		text_add(text, size, "check the cluster file system and state_dir on %s",
+		text_add(text, size, "check the cluster filesystem and state_dir on %s",
 			 name_of(s->engine, s->leader));
 	if (!wait_has_holder(x) || x->holder.is_daemon || holder_may_wait(x))
 		return;

@@ -167,7 +167,7 @@ static void effects_of_a_plan(void **state)
 #define MONITOR(more, within)                                                                      \
 	"<op id=\"o\" name=\"monitor\" interval=\"20s\" " more ">" within "</op>"
 #define DEEP   WITH(V("OCF_CHECK_LEVEL", "20"))
-#define WRITES "fs has OCF_CHECK_LEVEL=20, which fails when the file system is full;"
+#define WRITES "fs has OCF_CHECK_LEVEL=20, which fails when the filesystem is full;"
 #define XFS                                                                                        \
 	OCF("fs", "heartbeat", "Filesystem",                                                       \
 	    WITH(V("fstype", "xfs")) "<operations>" MONITOR("", DEEP) "</operations>")

@@ -12,7 +12,7 @@
 #define ENOUGH_SPACE "'space':[]"
 #define LOW	     "'space':[{'folder':'/d','option':'state_dir','state':'low'}]"
 #define LOW_FOUND(n) "on " n ": /d (state_dir) has 0 MiB and unlimited inodes free, and needs 0 MiB"
-#define DF	     "free some space, or enlarge the file system; on that node: df -h /d"
+#define DF	     "free some space, or enlarge the filesystem; on that node: df -h /d"
 #define LOST                                                                                       \
 	"'databases':[{'name':'x.tdb','state':'lost'}],"                                           \
 	"'floors':{'missing':[{'database':'x.tdb','nodes':['c']}]}," ENOUGH_SPACE
@@ -55,7 +55,7 @@ static void findings(void **state)
 		/* Only the engine knows of such an error */
 		{ "[" ACTIVE(0, "a",
 			     "'space':[{'folder':'/d','state':'short','write_error':'EIO'}]") "]",
-		  "low-space 1 on a: cannot write to /d: EIO|repair the disk or its file system; "
+		  "low-space 1 on a: cannot write to /d: EIO|repair the disk or its filesystem; "
 		  "on "
 		  "that node: dmesg --level=err,crit\n" },
 		{ "[" ACTIVE(0, "a", LOST) "," ACTIVE(1, "b", LOST) "]",
@@ -66,7 +66,7 @@ static void findings(void **state)
 		  "" },
 		{ "[" ACTIVE(0, "a", STREAMS(0, "0:50")) "," ACTIVE(1, "b", STREAMS(1, "0:51")) "]",
 		  "stream-ids-differ 2 on b: share mac: the device number is 0:51, but 0:50 on a|"
-		  "give the file system the same device number on all nodes, as DRBD does, or LVM "
+		  "give the filesystem the same device number on all nodes, as DRBD does, or LVM "
 		  "with a persistent minor number; on CephFS, use Samba's module ceph; otherwise "
 		  "run smbd on one node only, or remove streams_xattr and fruit if no client needs "
 		  "streams\n" },

@@ -29,7 +29,7 @@
 #define LACKS	    "fileid-missing [s]: 'vfs objects' lacks fileid;"
 #define CACHES(on)  "filesystem-caches [s] is on " on ";"
 #define LEFT_OUT                                                                                   \
-	"fileid-missing [s]: a fileid:fstype or fileid:mntdir list excludes its file system;"
+	"fileid-missing [s]: a fileid:fstype or fileid:mntdir list excludes its filesystem;"
 #define REPLACED	  "fileid-missing [s]: its 'vfs objects' lacks the fileid that [global] has;"
 #define HANDLES		  GLOBAL "\tpersistent handles = Yes\n"
 #define ASKS		  "\tcontinuous availability = Yes\n"

@@ -203,7 +203,7 @@ static int space_check(struct run *r, uint64_t len_bytes)
 			return tool_fail(
 			    r->t, TOOL_EXIT_FAILED,
 			    "no backup was written, because it would leave the daemon too "
-			    "little space in %s: free some, or use another file system",
+			    "little space in %s: free some, or use another filesystem",
 			    directory);
 	}
 	return 0;

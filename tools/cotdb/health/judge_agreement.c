@@ -105,10 +105,10 @@ static const struct {
 	[ABSENT_OPTIONAL] = { PROBLEM_SHARE_LIMITED, "not configured, unlike on",
 			      "give all nodes the same smb.conf" },
 	[OTHER_STORAGE] = { PROBLEM_FILES_DIFFER, "not the same directory as on",
-			    "give the share the same path on all nodes, and mount the same file "
-			    "system there" },
+			    "give the share the same path on all nodes, and mount the same "
+			    "filesystem there" },
 	[LOCAL_STORAGE] = { PROBLEM_SETTINGS_DIFFER, "a local directory, and so not the same as on",
-			    "move it to the cluster file system, or remove the share" },
+			    "move it to the cluster filesystem, or remove the share" },
 	[OTHER_IDS] = { PROBLEM_FILES_DIFFER, "the file ids differ from those on", NULL },
 	[OTHER_DEVICES] = { PROBLEM_FILES_DIFFER, "the file ids differ from those on",
 			    "add fileid to the 'vfs objects' of each such share (its own list "

@@ -33,7 +33,7 @@ static void conflict_report(struct judge *j, const struct node *n, const char *s
 				       "settings of %.100s",
 				       other, share)
 	    : has_two_mounts
-		? text_copy("let both shares use one mount of the file system")
+		? text_copy("let both shares use one mount of the filesystem")
 		: text_copy("give both shares the same 'vfs objects' and fileid settings");
 	char *detail =
 	    text_format("shares %.100s and %.100s: the same files, but different file ids%s", share,

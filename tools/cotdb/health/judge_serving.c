@@ -120,7 +120,7 @@ static const struct fault {
 	  "meant to have it, set 'cotdb:optional = yes' for its shares",
 	  true },
 	{ "read-only", "is read-only",
-	  "repair the file system and mount it for writing, or set 'read only = yes' for the share",
+	  "repair the filesystem and mount it for writing, or set 'read only = yes' for the share",
 	  true },
 	{ "missing", "does not exist", "restore the directory, or correct the share's path",
 	  false },

@@ -207,7 +207,7 @@ static void print_lock(struct json_object *status, struct table *t)
 		   field_bool(status, "recovery_lock.is_held_here", false)
 		       ? "held by this node"
 		       : "not held by this node",
-		   waiting_ms > 1000 ? "; THE FILE SYSTEM HAS NOT ANSWERED FOR " : "",
+		   waiting_ms > 1000 ? "; THE FILESYSTEM HAS NOT ANSWERED FOR " : "",
 		   waiting_ms > 1000 ? duration : "",
 		   field_bool(status, "recovery_lock.is_alive", false)
 		       ? ""

@@ -117,9 +117,9 @@ static void test_tickles_refused(void **state)
 	ctdb_connection_encode(&w, &t);
 	expect_refused(p, 0, CTDB_CONTROL_TCP_ADD_DELAYED_UPDATE, none, 56, "of the same family");
 	expect_refused(p, 0, CTDB_CONTROL_TCP_ADD_DELAYED_UPDATE, data, 56,
-		       "192.0.2.1 is not a public address");
+		       "192.0.2.1 is not a service address");
 	expect_refused(p, 1, CTDB_CONTROL_TCP_ADD_DELAYED_UPDATE, data, 56,
-		       "192.0.2.1 is not a public address");
+		       "192.0.2.1 is not a service address");
 	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_TCP_REMOVE, none, 56, &a), 0);
 	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_TCP_REMOVE, data, 56, &a), 0);
 	w = writer_of(data, sizeof(data));
