@@ -2,7 +2,7 @@
 /*
  * handles.c: shares that ask for continuous availability and cannot have it (smbd.h).
  *
- * smbd says nothing if it cannot: it grants ordinary handles, and the admin finds out when a node is lost. The
+ * smbd says nothing if it cannot: the admin finds out when the loss of a node costs handles or writes. The
  * conditions are those of Samba 4.25.4, and each names its function there.
  */
 #include "config.h"
