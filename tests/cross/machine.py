@@ -43,9 +43,9 @@ def unpacked(name, release, architecture, packages, tidy):
     return place
 
 
-def keep(folder, *names):
-    for name in set(os.listdir(folder)) - set(names):
-        subprocess.run(["rm", "-rf", "--one-file-system", f"{folder}/{name}"], check=True)
+def keep(directory, *names):
+    for name in set(os.listdir(directory)) - set(names):
+        subprocess.run(["rm", "-rf", "--one-file-system", f"{directory}/{name}"], check=True)
 
 
 def qemu_tidy(root):
@@ -61,11 +61,11 @@ def sysroot_tidy(root):
     keep(root + "/usr/share", "pkgconfig")
     if not os.path.lexists(root + "/lib"):
         os.symlink("usr/lib", root + "/lib")
-    for folder, folders, files in os.walk(root):
-        for path in (f"{folder}/{name}" for name in folders + files):
+    for directory, directories, files in os.walk(root):
+        for path in (f"{directory}/{name}" for name in directories + files):
             if os.path.islink(path) and (target := os.readlink(path)).startswith("/"):
                 os.remove(path)
-                os.symlink(os.path.relpath(root + target, folder), path)
+                os.symlink(os.path.relpath(root + target, directory), path)
 
 
 @dataclass
