@@ -25,8 +25,8 @@ WANTED = "/etc/systemd/system/multi-user.target.wants"
 
 
 class Admin(Samba, Life):
-    def __init__(self, *options):
-        super().__init__(len(HOSTS), "--names", ",".join(HOSTS), "--bare", "--install", *options)
+    def __init__(self, *options, hosts=HOSTS):
+        super().__init__(len(hosts), "--names", ",".join(hosts), "--bare", "--install", *options)
         self.task = None                # the heading of what is being typed
         self.has_pcs = False            # which of the two tools is used
 

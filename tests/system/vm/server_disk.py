@@ -84,7 +84,8 @@ def own_files(k: int) -> dict[str, str]:
     """In what the k-th machine's disk differs from the others."""
     return {
         "/etc/hostname": HOSTS[k - 1] + "\n",
-        "/etc/hosts": "127.0.0.1 localhost\n" + "".join(f"{CLUSTER_NET}.{i} {h}\n" for i, h in enumerate(HOSTS, 1)),
+        "/etc/hosts": f"127.0.0.1 localhost\n{CLUSTER_NET}.11 files\n"
+                      + "".join(f"{CLUSTER_NET}.{i} {h}\n" for i, h in enumerate(HOSTS, 1)),
         "/etc/network/interfaces": f"auto lo eth0\niface lo inet loopback\niface eth0 inet static\n"
                                    f"\taddress {CLUSTER_NET}.{k}/24\n\tgateway {CLUSTER_NET}.254\n",
     }

@@ -5,7 +5,7 @@
         with lab.planned("a reboot", 2):
             lab.type(2, "reboot")
 
-With crmsh `cotdb setup` makes the file server, and with pcs it is made by hand.
+With crmsh the file server is made by doc/tour.md, up to its Linux client. With pcs it is made by hand.
 Nothing stands in for a command but `editor`, and guest/cibadmin, which lengthens the time-outs of setup's resources.
 The hosts have the pages' names and, but for the network, their addresses.
 """
@@ -19,6 +19,7 @@ from typing import Iterator
 from xml.etree import ElementTree
 
 import machines
+import qemu
 from vmlab import CLUSTER_NET, Lab, at_once, base, expect, expect_equal, say, smbd
 
 import server_disk
@@ -31,7 +32,9 @@ import page                                                                     
 SYSTEM = ["TERM=dumb", "systemd.show_status=no", "systemd.journald.forward_to_console=yes",
           "systemd.default_timeout_start_sec=600"]
 INSTALL = page.sections("doc/install.md")
-USER, PASSWORD, UID = "alice", "secret", 5010
+TOUR = {heading: [command for _, command in page.commands(text)]
+        for heading, text in page.sections("doc/tour.md").items()}
+USER, PASSWORD = "alice", "secret"
 SAMBA_UNITS = ["smbd", "nmbd", "winbind", "ctdb"]
 SLOW = 600                          # seconds for what takes these machines one to three minutes
 ADDRESS = CLUSTER_NET + ".11"       # p_ip1 of the examples
@@ -41,7 +44,8 @@ ADDRESS = CLUSTER_NET + ".11"       # p_ip1 of the examples
 PATIENT = ("hang_timeout=100s peer_timeout=100s state_timeout=150s retire_timeout=30s revoke_timeout=100s "
            "drain_timeout=100s stop_timeout=50s")
 FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
-             ".11-13/": ".11-12/",
+             "./cotdb_*.deb ./lib": "/srv/packages/cotdb_*.deb /srv/packages/lib",
+             "mount.cifs": f"PASSWD={PASSWORD} mount.cifs",
              "projects": smbd.SHARE,
              "cotdb setup": f"PATIENT='{PATIENT}' PATH={server_disk.TOOLS}:$PATH cotdb setup --timeout={SLOW}",
              "cotdb check": "cotdb check --timeout=100s",
@@ -59,6 +63,12 @@ TROUBLE = re.compile(r"will be fenced|Requesting .*fencing|was terminated \(|Une
                      r"cotdb[\w-]*\[\d+\]: .*(?:to fence|is killed|killing |not all records)|"
                      r"(?:pacemaker|corosync|sbd)\.service: .*"
                      r"(?:Failed|timed out|left-over|(?<!\(pacemaker-based\) )remains running)")
+
+
+def filled_in(command: str) -> str:
+    for words, meant in FILLED_IN.items():
+        command = command.replace(words, meant)
+    return command
 
 
 class Client:
@@ -103,8 +113,7 @@ class Servers(Lab):
     def type(self, k: int, command: str) -> str:
         """A command of a page, which has to succeed: all that it prints."""
         say(f"{HOSTS[k - 1]}# {command}")
-        for words, meant in FILLED_IN.items():
-            command = command.replace(words, meant)
+        command = filled_in(command)
         answers = "".join(f"yes {answer} | " for asks, answer in ANSWERS.items() if re.match(asks, command))
         for asks, lines in AT_TERMINAL.items():
             if asks in command:
@@ -122,8 +131,8 @@ class Servers(Lab):
         self.power_on(k)
         self.wait(f"{HOSTS[k - 1]} has booted", lambda: "Startup finished" in self.journal(k), SLOW, 1)
         expect_equal(self.sh(k, "cat /proc/1/comm"), "systemd\n", "with systemd as process 1")
-        self.type(k, "apt install --reinstall /srv/packages/cotdb_*.deb /srv/packages/libcotdb1_*.deb")
-        self.type(k, f"useradd -u {UID} {USER}")
+        for command in TOUR["Install"]:
+            self.type(k, command)
 
     def cluster_make(self) -> None:
         *with_tools, filesystem = page.blocks(INSTALL["A new cluster"])
@@ -214,9 +223,32 @@ class WithCrmsh(Servers):
         return [unit for unit, state in zip(SAMBA_UNITS, states, strict=True)
                 if re.search("=(active|activating|enabled)$", state, re.M)]
 
+    def linux_connects(self) -> None:
+        """One more machine mounts the share, and writes a file."""
+        address = CLUSTER_NET + ".61"
+
+        def succeeds(command: str, seconds: float) -> bool:
+            try:
+                code, out, err = machines.ask((address, machines.COMMAND_PORT), command, seconds)
+            except OSError:
+                return False
+            print(out + err, end="")
+            return code == 0
+
+        base.ip("tuntap add client mode tap\nlink set client up master net0\n")
+        with open(self.directory + "/node1/client-console", "w") as console:
+            machine = qemu.boot(qemu.kernel(), qemu.HERE + "/guest/client-init", console, layers=[],
+                                words=["quiet", f"ADDRESS={address}"], taps={"client": "02:00:00:77:00:3d"})
+        self.wait("the Linux client has booted", lambda: succeeds("true", 10), SLOW, 1)
+        for command in *TOUR["Connect"], "umount /mnt":
+            expect(succeeds(filled_in(command), SLOW), "client# " + command)
+        machine.kill()
+        machine.wait()
+        expect_equal(self.sh(2, f"cat /clusterfs/{smbd.SHARE}/plan.txt"), "hello\n", "its file is in the share")
+
     def configure(self) -> None:
-        setup, user_add, verify = page.blocks(INSTALL["Set up a file server"])[0]
-        for command in page.blocks(INSTALL["Mount the filesystem"])[0]:
+        setup, user_add, verify = TOUR["Set up"] + TOUR["Verify"]
+        for command in TOUR["Mount the filesystem"]:
             self.type(1, command)
         marks = self.journal_ends()
         expect_equal(at_once(self.samba_units, (1, 2)), [SAMBA_UNITS] * 2, "Debian has enabled Samba's services")
@@ -231,6 +263,7 @@ class WithCrmsh(Servers):
         output = self.type(1, f"{verify} {smbd.SHARE}")
         expect(" has moved from " in output, "verify moves an address")
         expect_equal(re.findall(r"\b([A-Z]+): ", output), ["OK"], "and passes without a finding")
+        self.linux_connects()
         for k in 1, 2:      # check would look in it for a take-over, and has only 5 s to load it (limits.md)
             self.sh(k, "rm /etc/samba/smb.conf.before-cotdb")
         at_once(self.checked, (1, 2))

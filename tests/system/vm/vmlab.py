@@ -304,7 +304,7 @@ def started(kind: type[AnyLab], n: int, *filesystems: str) -> Iterator[AnyLab]:
     try:
         if subprocess.call(["unshare", "--net", "true"], stderr=subprocess.DEVNULL):
             raise CannotStart("this needs root, with the right to make namespaces")
-        build.packages("sandbox", "samba", "vm")
+        build.packages("sandbox", "samba", "vm", "cifs")
         os.umask(0o022)     # Pacemaker's and Samba's users read the files that are made here
         with tempfile.TemporaryDirectory(prefix="cotdb-lab-") as directory:
             lab = kind(directory, n)

@@ -18,7 +18,7 @@ with contextlib.suppress(OSError):      # nobody has the terminal any more
     while text := os.read(terminal, 4096):
         os.write(1, text)
         unanswered += text
-        if re.search(rb"(Password for \w+|to continue): $", unanswered):
+        if re.search(rb"(Password for \w+: |to continue: |SMB password:)$", unanswered):
             os.write(terminal, answers.pop(0).encode() + b"\n")
             unanswered = b""
 sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
