@@ -141,16 +141,16 @@ def listed(tries):
 HEAD = f"""# The ctdb command on cotdb
 
 Samba's `ctdb` command works on cotdb. With Samba 4.17, 4.22 and 4.25, its exit code and the form of its standard output
-are the same as with ctdbd, except for what the table says. That holds in each of the states below, but in the state
-away only for these commands:
+are the same as with ctdbd, except for what the table says. That holds in all states below. In the state *away*, only
+these commands were compared:
 {listed(commands.AWAY)}.
 
 `ctdb` does not print why the daemon has refused a command. The reason is in the daemon's log, and under `REFUSED` in
 `cotdb status`. `event`, `scriptstatus` and `listnodes` do not ask the daemon, so they leave nothing there.
 
-A command that waits for a frozen or starting node is not refused. It fails with exit code 110 after its timeout (`-t`),
-and `cotdb status` says why the node is not serving. A node that starts without quorum attaches databases on its own
-after 3 s, so that persistent ones can be read there, as on a frozen node.
+A command that waits for a frozen or starting node fails with exit code 110 after its timeout (`-t`), and `cotdb status`
+says why the node is not serving. Persistent databases can be read on a frozen node, and 3 s after a start without
+quorum.
 
 `listnodes` and `reloadnodes` read `/etc/ctdb/nodes`, which cotdb does not write. Without it both fail with exit code 1;
 use `ctdb status` instead.
@@ -160,12 +160,11 @@ elsewhere yet. After 100 s the command fails with exit code 1, and the node stay
 service already, `ctdb` returns at once, so use `ipreallocate` to wait again. `enable`, `continue` and `unban` do not
 wait for the node to start; `cotdb wait-serving NODE` does.
 
-That wait needs the addresses ordered after smbd, as setup and the examples have them. If cotdb stops before them, the
-command fails on its own node, and returns too early with `-n`. It never waits for addresses that are only in
-`service_addresses`.
+`disable`, `stop` and `ban` need the addresses ordered after smbd, as setup has them. Otherwise they may fail on their
+own node, or return too early with `-n`. They never wait for addresses that are only in `service_addresses`.
 
-`shutdown` gets no answer from the daemon. If it is refused, the daemon kills it with SIGTERM. With `-n` and another
-node it exits with 0 even then; without `ctdb_moves=true`, the reason is reported on that node.
+The daemon refuses `shutdown` by killing `ctdb` with SIGTERM, because that command expects no answer. A refused
+`shutdown -n` for another node exits with 0; that node reports a missing `ctdb_moves=true`.
 
 The last column lists the states in which a command waits or retries before it fails. It gives up after at most 120 s,
 or after `-T SECONDS`. `addip` and `moveip` try five times when they are refused, and give up after 15 s.
@@ -174,6 +173,17 @@ or after `-T SECONDS`. `addip` and `moveip` try five times when they are refused
 |---|---|
 """
 TAIL = """
+## Failures
+
+| event | ctdbd | cotdb |
+|---|---|---|
+| The recovery lock's directory is missing. | No node leads until it is back. | \
+Active nodes keep serving and have a leader, but none can join. `.cotdb` is [created again](configure.md#recovery-lock). |
+| The process of `ctdb getpid` is stopped for 10 s. | It continues afterwards. | \
+It is killed after `hang_timeout` and restarted, which disconnects the node's clients. |
+| A node returns, as after `enable` or `continue`. | Addresses move back, unless `NoIPFailback` is set. | \
+They stay until `cotdb addresses balance`. |
+
 ## Statistics
 
 `statistics` and `dbstatistics` have ctdbd's fields. cotdb works differently, so these mean something else:
