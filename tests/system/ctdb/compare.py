@@ -178,7 +178,8 @@ TAIL = """
 | event | ctdbd | cotdb |
 |---|---|---|
 | The recovery lock's directory is missing. | No node leads until it is back. | \
-Active nodes keep serving and have a leader, but none can join. `.cotdb` is [created again](configure.md#recovery-lock). |
+Active nodes keep serving and have a leader, but none can join. \
+`.cotdb` is [created again](configure.md#recovery-lock). |
 | The process of `ctdb getpid` is stopped for 10 s. | It continues afterwards. | \
 It is killed after `hang_timeout` and restarted, which disconnects the node's clients. |
 | A node returns, as after `enable` or `continue`. | Addresses move back, unless `NoIPFailback` is set. | \
