@@ -200,19 +200,19 @@ static void test_child_that_dies_late(void **state)
 	siginfo_t ended;
 	char *output;
 	pid_t pid;
-	int leash;
+	int kill_pipe;
 
 	(void)state;
 	poller_start(&p, run_exec, (const char *const[]){ "sleep", "1000", NULL });
 	pid = p.pid;
 	assert_true(pid > 0);
-	leash = dup(p.run.job->leash);
+	kill_pipe = dup(p.run.job->kill_pipe);
 	is_unkillable = true;
 	poller_cancel(&p);
 	is_unkillable = false;
 	assert_false(poller_has_ended(&p, &output));
 	assert_false(poller_is_due(&p));
-	assert_int_equal(close(leash), 0);
+	assert_int_equal(close(kill_pipe), 0);
 	assert_int_equal(waitid(P_PID, (id_t)pid, &ended, WEXITED | WNOWAIT), 0);
 	assert_false(poller_has_ended(&p, &output));
 	assert_true(waitpid(pid, NULL, WNOHANG) < 0 && errno == ECHILD);
