@@ -213,7 +213,7 @@ static void constraint_scan(struct simulation *s, xmlNode *constraint)
 {
 	const char *id = attr_of(constraint, "id"), *attribute = NULL;
 	bool is_negative = cib_score(attr_of(constraint, "score")) < 0;
-	bool is_move = has_prefix(id, "cli-prefer-");
+	bool is_move = has_prefix(id, "cli-prefer-") || has_prefix(id, CIB_HOLD_ID);
 	struct obstacle o = { .class = is_move || obstacle_is_temporary(constraint)
 					   ? OBSTACLE_LEFTOVER
 					   : OBSTACLE_CONSTRAINT };
@@ -230,6 +230,9 @@ static void constraint_scan(struct simulation *s, xmlNode *constraint)
 		o.class = OBSTACLE_KNOWN;
 		o.advice =
 		    text_copy("wait until the ban ends, or run ctdb unban on the banned node");
+	} else if (has_prefix(id, CIB_HOLD_ID)) {
+		o.class = OBSTACLE_KNOWN;
+		o.advice = text_copy("wait until the cotdb command that has added it ends");
 	} else if (attribute != NULL) {
 		/* The rule is probably right, and the node is not */
 		o.advice = text_format("compare the rule of %s with the nodes' attribute %s", id,

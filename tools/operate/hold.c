@@ -6,7 +6,7 @@
  * would replace the admin's own constraint of that kind. A guard process removes them when the command ends, even by
  * SIGKILL. If the whole node is lost they expire, and the next command's guard removes them.
  *
- * The id of each is HOLD_PREFIX, its end in seconds since 1970, the command's pid, and a count. Only one command at
+ * The id of each is CIB_HOLD_ID, its end in seconds since 1970, the command's pid, and a count. Only one command at
  * a time has a hold, since each has asked the scheduler about its own alone.
  */
 #include "config.h"
@@ -23,7 +23,6 @@
 #include "lib/fd.h"
 #include "lib/monotonic.h"
 
-#define HOLD_PREFIX "cotdb-temporary-"
 /* The ban of release 0.4's verify, which has its end only in its rule */
 #define OLD_PREFIX "cotdb-verify-"
 
@@ -43,7 +42,7 @@ void hold_init(const struct operation *o, struct hold *h, unsigned int n_waits)
 	if (h->constraints == NULL || gmtime_r(&end, &tm) == NULL)
 		abort();
 	(void)strftime(h->end, sizeof(h->end), END_FORMAT, &tm);
-	(void)snprintf(h->id, sizeof(h->id), HOLD_PREFIX "%lld-%d-", (long long)end, (int)getpid());
+	(void)snprintf(h->id, sizeof(h->id), CIB_HOLD_ID "%lld-%d-", (long long)end, (int)getpid());
 	(void)snprintf(
 	    h->removal, sizeof(h->removal),
 	    "cibadmin --delete-all --force --xpath \"//rsc_location[starts-with(@id, '%s')]\"",
@@ -138,8 +137,8 @@ static long long end_of(const xmlNode *location)
 
 	if (id == NULL || strchr(id, '\'') != NULL) /* it goes into an XPath */
 		return 0;
-	if (strncmp(id, HOLD_PREFIX, strlen(HOLD_PREFIX)) == 0)
-		return strtoll(id + strlen(HOLD_PREFIX), NULL, 10);
+	if (strncmp(id, CIB_HOLD_ID, strlen(CIB_HOLD_ID)) == 0)
+		return strtoll(id + strlen(CIB_HOLD_ID), NULL, 10);
 	if (strncmp(id, OLD_PREFIX, strlen(OLD_PREFIX)) == 0 && end != NULL &&
 	    strptime(end, END_FORMAT, &tm) != NULL)
 		return timegm(&tm);
