@@ -213,7 +213,7 @@ static void constraint_scan(struct simulation *s, xmlNode *constraint)
 {
 	const char *id = attr_of(constraint, "id"), *attribute = NULL;
 	bool is_negative = cib_score(attr_of(constraint, "score")) < 0;
-	bool is_move = has_prefix(id, "cli-prefer-") || has_prefix(id, CIB_HOLD_ID);
+	bool is_move = has_prefix(id, "cli-prefer-"), is_hold = has_prefix(id, CIB_HOLD_ID);
 	struct obstacle o = { .class = is_move || obstacle_is_temporary(constraint)
 					   ? OBSTACLE_LEFTOVER
 					   : OBSTACLE_CONSTRAINT };
@@ -223,14 +223,14 @@ static void constraint_scan(struct simulation *s, xmlNode *constraint)
 		if (attr_of(n, "attribute") != NULL && !has_prefix(attr_of(n, "attribute"), "#"))
 			attribute = attr_of(n, "attribute");
 	}
-	if (id == NULL || !(is_negative || is_move) || strcmp(id, MODEL_LOCATION) == 0)
+	if (id == NULL || !(is_negative || is_move || is_hold) || strcmp(id, MODEL_LOCATION) == 0)
 		return;
 	o.what = text_format("the constraint %s", id);
 	if (has_prefix(id, CIB_BAN_ID)) {
 		o.class = OBSTACLE_KNOWN;
 		o.advice =
 		    text_copy("wait until the ban ends, or run ctdb unban on the banned node");
-	} else if (has_prefix(id, CIB_HOLD_ID)) {
+	} else if (is_hold) {
 		o.class = OBSTACLE_KNOWN;
 		o.advice = text_copy("wait until the cotdb command that has added it ends");
 	} else if (attribute != NULL) {

@@ -13,6 +13,7 @@
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include "daemon/common/fatal.h"
 #include "daemon/common/log.h"
 
@@ -166,7 +167,7 @@ static bool freeze_is_held(const struct store_db *db)
 	struct pollfd p = { .fd = db->freezer != NULL ? db->freezer->channel.pidfd : -1,
 			    .events = POLLIN };
 
-	return db->is_frozen && p.fd >= 0 && poll(&p, 1, 0) == 0;
+	return db->is_frozen && p.fd >= 0 && TEMP_FAILURE_RETRY(poll(&p, 1, 0)) == 0;
 }
 
 int store_db_wipe(struct engine *e, uint32_t db_id)
