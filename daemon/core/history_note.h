@@ -21,7 +21,7 @@ struct history_note {
 /* The history of that version, lent from the note; NULL: none was noted */
 const struct core_history *history_find(const struct history_note *note, uint32_t generation,
 					uint32_t tag);
-/* Leaves two entries in the note: the file's current version (generation, tag), and next. False: the note is
+/* Leaves at most two entries: the file's current version (generation, tag), and next. False: the note is
  * unchanged. */
 bool history_advance(struct history_note *note, uint32_t generation, uint32_t tag,
 		     const struct history_of *next);
