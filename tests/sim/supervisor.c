@@ -326,9 +326,11 @@ static void vsupervisor_on_engine_end(struct sim *s, void *object, void *data, u
 static void op_engine_ask_stop(void *world)
 {
 	struct vnode *n = world;
+	const uint64_t delay_us = sim_delay(n->sim, 10000);
 
-	event_after(n->sim, sim_delay(n->sim, 10000), vsupervisor_on_engine_end, n, NULL,
-		    n->supervisor.round << 1);
+	/* If the signal takes this long, the nodes no longer stop at once: the others linger only for timeout_ms */
+	n->sim->is_orderly &= delay_us < 500ULL * n->sim->timeout_ms;
+	event_after(n->sim, delay_us, vsupervisor_on_engine_end, n, NULL, n->supervisor.round << 1);
 }
 
 static void op_engine_kill(void *world)
