@@ -2,9 +2,9 @@
 /*
  * client_stream.c: bytes of a client in and out.
  *
- * In: one read() into a buffer that all clients share, and the packets are handled where they lie.
+ * In: one recv() into a buffer that all clients share, and the packets are handled where they lie.
  * Only what is left over (the beginning of a packet, or packets of a client that is paused) is
- * copied to a queue of the client's own; the next read() goes behind it. So a busy client costs one
+ * copied to a queue of the client's own; the next recv() goes behind it. So a busy client costs one
  * system call for all that it has sent, and no memory.
  *
  * Out: packets are written into the client's queue, and clients_flush(), which follows each event
@@ -59,7 +59,7 @@ static void client_handle_queued(struct client *cl)
 		queue_consume(&cl->in, pool, done);
 }
 
-/* What a read() behind queued bytes should have room for: the rest of the packet that has begun */
+/* What a recv() behind queued bytes should have room for: the rest of the packet that has begun */
 static size_t client_want(const struct client *cl)
 {
 	struct cursor c = cursor_of(cl->in.p + cl->in.start, cl->in.len);
@@ -87,7 +87,7 @@ static bool client_read_in(struct client *cl)
 			return false;
 		}
 	}
-	ssize_t n = read(cl->fd, to, want);
+	ssize_t n = recv(cl->fd, to, want, 0); /* read() would add the checks for files */
 	if (n < 0) {
 		if (errno != EAGAIN && errno != EINTR)
 			client_kill(cl, errno == ECONNRESET ? NULL : "cannot read from its socket");

@@ -279,11 +279,11 @@ static ssize_t link_read(struct link *l)
 		size_t size;
 		uint8_t *room = crypt_room(l->crypt, &size);
 
-		n = read(l->fd, room, size);
+		n = recv(l->fd, room, size, 0);
 		crypt_came(l->crypt, n > 0 ? (size_t)n : 0);
 		return n;
 	}
-	n = read(l->fd, l->buf + l->end, l->size - l->end);
+	n = recv(l->fd, l->buf + l->end, l->size - l->end, 0);
 	l->end += n > 0 ? (size_t)n : 0;
 	return n;
 }
