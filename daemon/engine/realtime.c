@@ -13,6 +13,9 @@
  *   SIGXCPU  It has run for RUN_US without sleeping: the soft RLIMIT_RTTIME. The hard limit would kill it.
  *   SIGPROF  The shortest sleep resets that count. So its share of a processor is checked after each SAMPLE_US of work.
  *
+ * The allowed share is low because a busy engine is faster without the priority: it then finds many packets at once,
+ * instead of interrupting its clients for each.
+ *
  * SCHED_RESET_ON_FORK is not used: children would still inherit the limit, and lose the supervisor's nice value.
  */
 #include "realtime.h"
@@ -29,8 +32,8 @@ enum {
 	PRIORITY = 1,
 	RUN_US = 50000,
 	SAMPLE_US = 200000,
-	BUSY_PERCENT = 75, /* of a processor; above it, the priority is dropped */
-	CALM_PERCENT = 50, /* below it, the priority is taken again */
+	BUSY_PERCENT = 30, /* of a processor; above it, the priority is dropped */
+	CALM_PERCENT = 15, /* below it, the priority is taken again */
 };
 
 enum realtime_state { RT_OFF, RT_ON, RT_BUSY, RT_COROSYNC, RT_REFUSED };
