@@ -17,7 +17,7 @@ tested := $(filter-out %/cib_corosync.o %/cib_fetch.o %/cib_schema.o,$(call obje
 	$(addprefix daemon/common/,directory fatal journal* log loop options reclock_spec saved_file serving* socket_path \
 		filesystem space tunable_table) \
 	$(addprefix daemon/engine/,addresses/[ac]* addresses/kernel_message clients/* controls/* status/* waits/* \
-		transport/transport_crypt transport/transport_handshake) \
+		realtime transport/transport_crypt transport/transport_handshake) \
 	daemon/core/* daemon/core/*/* daemon/cib/* daemon/samba/* daemon/files/store_judge \
 	$(addprefix tools/,check/cib_* check/fix_layout check/findings common/clean common/quote common/tar \
 		common/text_list cotdb/db/archive cotdb/db/backup_file cotdb/db/backup_write layout/addresses \

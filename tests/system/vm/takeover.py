@@ -41,7 +41,7 @@ def after_deaths(lab: Lab) -> None:
 
 
 def after_power_loss(lab: Lab) -> None:
-    """Prints the times for doc/performance.md. Then the old holder comes back."""
+    """Prints the times of the takeover. Then the old holder comes back."""
     old = lab.wait_holder()
     new, = lab.others(old)
     lab.settle()

@@ -280,6 +280,9 @@ static void test_only_first_commit_waits(void **state)
 	assert_int_equal(stored_seq(c), 5);
 	witness_keeps(&w);
 	workers_run(&w);
+	assert_int_equal(stored_seq(c), 5);
+	core_floors_saved(c, 0);
+	workers_run(&w);
 	assert_int_equal(w.committed, 1);
 	witness_keeps(&w);
 	commit(&w, 7);
@@ -342,6 +345,7 @@ static void test_client_goes_while_the_floor_rises(void **state)
 	core_client_gone(c, 1);
 	assert_false(core_is_committing(c, 1));
 	witness_keeps(&w);
+	core_floors_saved(c, 0);
 	workers_run(&w);
 	assert_int_equal(stored_seq(c), 5);
 	core_free(c);
@@ -360,7 +364,11 @@ static void test_hanging_witness_is_reported(void **state)
 	core_floors_status(c, &status);
 	assert_int_equal(status.witness, CORE_WITNESS_NONE);
 	assert_non_null(strstr(status.error, "no answer"));
-	core_node_listed(c, pnn_of(1), false); /* now the commit protects nobody by waiting */
+	core_node_listed(c, pnn_of(1), false);
+	core_tick(c);
+	workers_run(&w);
+	assert_int_equal(w.committed, 0);	  /* that node is still in the ring */
+	core_quorum(c, true, ring, two_nodes, 1); /* now the commit protects nobody by waiting */
 	core_tick(c);
 	workers_run(&w);
 	assert_int_equal(w.committed, 1);
