@@ -179,7 +179,7 @@ const char *storage_lock_veto(const struct setup *s, const char *path);
 /* Whether the directory is on a shared filesystem, or on one that Pacemaker mounts */
 bool storage_is_for_shares(const struct setup *s, const char *directory);
 /* Whether this node has all that Pacemaker mounts above or below a resolved directory */
-bool storage_is_all_mounted(const struct setup *s, const char *directory);
+bool storage_is_all_mounted(const struct setup *s, const char *target);
 /* For a cluster that is configured already: whether smbd waits for the filesystem */
 void storage_dependency_check(struct setup *s);
 int storage_make_directories(struct setup *s);

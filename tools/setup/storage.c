@@ -166,13 +166,13 @@ static struct setup_storage storage_used(const struct setup *s, const char *path
 	return (struct setup_storage){ .mount_point = NULL };
 }
 
-bool storage_is_all_mounted(const struct setup *s, const char *directory)
+bool storage_is_all_mounted(const struct setup *s, const char *target)
 {
 	char point[PATH_MAX];
 
 	for (size_t i = 0; i < s->cib->n_primitives; i++)
 		if (mount_point_resolve(s, &s->cib->primitives[i], point) &&
-		    (path_is_below(point, directory) || path_is_below(directory, point)) &&
+		    (path_is_below(point, target) || path_is_below(target, point)) &&
 		    strcmp(mounts_find(&s->mounts, point)->directory, point) != 0)
 			return false;
 	return true;
