@@ -223,6 +223,13 @@ static void sim_start_with_odd(struct sim *s)
 	commits = s->next_commit;
 	for (uint32_t i = 0; i < s->n; i++)
 		s->node[i].is_wanted = true;
+	if (s->seed % 4 == 0 && !s->has_older) { /* at first, someone else holds the shared lock */
+		s->is_lock_alien = true;
+		if (sim_run_until(s, s->now_us + 6000ULL * s->timeout_ms, sim_wanted_serve))
+			sim_fail(s, "odd leader", "node %u admits nodes with another lock file",
+				 odd->pnn);
+		s->is_lock_alien = false;
+	}
 	if (!sim_goes_on_without(s, odd->pnn, limit_us, &why) &&
 	    !sim_run_until(s, s->now_us + limit_us / 6, vfloors_await_kept_out) &&
 	    (s->next_commit == commits || odd->engine == NULL ||

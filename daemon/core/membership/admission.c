@@ -55,6 +55,21 @@ static bool admission_ask_again(struct core *c)
 	return again > 0;
 }
 
+/* The lock may be held by someone else, such as a dead node, while the leader has a local file */
+bool admission_check_file(struct core *c, struct pnn leader, uint64_t ino)
+{
+	const struct member *m = view_member(c, leader);
+
+	if (m == NULL || m->held_ino == 0 || ino == 0 || ino == m->held_ino)
+		return true;
+	core_log(c, CORE_LOG_ERROR,
+		 "the recovery lock is busy, but the leader holds another file; check the mounts | "
+		 "leader=%s inode=%llu leader_inode=%llu",
+		 node_label(c, leader).text, (unsigned long long)ino,
+		 (unsigned long long)m->held_ino);
+	return false;
+}
+
 /* Whether every other joiner has answered, or is late and stays out */
 bool admission_is_over(struct core *c)
 {

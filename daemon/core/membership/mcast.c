@@ -447,7 +447,10 @@ int mcast_lock_in(struct core *c, struct member *from, uint8_t type, struct curs
 
 	if (type == MCAST_HELD) {
 		struct member *self = view_member(c, c->self);
+		uint64_t dev;
 
+		if (cursor_u64(s, &dev) || cursor_u64(s, &from->held_ino))
+			from->held_ino = 0;
 		/* A second round is for those that were refused in the first */
 		if (!node_is_self(c, from->pnn) && self != NULL && self->is_joiner &&
 		    (!self->has_tried || self->kept_out == REASON_NONE))

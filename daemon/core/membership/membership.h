@@ -68,6 +68,7 @@ struct member {
 	bool lacks_fencer;    /* as its last FENCER has said (asker.c) */
 	bool has_failed_lock; /* as leader of this view */
 	uint64_t lock_ino;    /* of the file that it tried; 0: not reported */
+	uint64_t held_ino;    /* of the file that it holds as the leader */
 	enum reason topology;
 	/* What the refused try brought */
 	bool is_joiner, has_tried;
@@ -448,6 +449,8 @@ bool admission_is_early(const struct core *c);
 bool admission_is_over(struct core *c);
 bool admission_step_aside(struct core *c);
 enum reason admission_verdict(struct core *c, enum reason why);
+/* Whether a refused try was for the file that this leader holds; logs it if not */
+bool admission_check_file(struct core *c, struct pnn leader, uint64_t ino);
 uint64_t admission_deadline(const struct core *c);
 
 /* step_down.c */

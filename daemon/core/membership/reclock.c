@@ -411,6 +411,8 @@ static void reclock_report(struct core *c, const struct reclock_asked *probe,
 	enum reason why = r == CORE_RECLOCK_HELD ? REASON_LOCK_NOT_SHARED : reclock_error_of(r);
 	bool is_late = core_now(c) - probe->asked_ms >= c->config.lock_timeout_ms;
 
+	if (r == CORE_RECLOCK_REFUSED && !admission_check_file(c, probe->holder, ino))
+		why = REASON_LOCK_NOT_SHARED;
 	if (why != REASON_LOCK_HUNG || !is_late)
 		mcast_send_tried(c, probe->digest, probe->holder, why, ino);
 }
