@@ -50,6 +50,9 @@ static bool check_has_reported(const struct sim *s, uint32_t pnn, uint32_t peer)
 /* The cut keeps such a report from being withdrawn, so that pair is judged before the others are reported */
 void check_cut_begins(struct sim *s)
 {
+	const struct vengine *e = s->cut_off != NULL ? s->cut_off->engine : NULL;
+
+	s->cut_members = e != NULL && e->core != NULL ? e->core->view->n : 0;
 	s->cut_reported = 0;
 	for (uint32_t i = 0; i < s->n && s->cut_off != NULL; i++)
 		if (check_has_reported(s, i, s->cut_off->pnn) ||
@@ -71,6 +74,8 @@ void check_cut_off(struct sim *s)
  * is about to leave, who says nothing */
 static bool check_is_cut_off(const struct sim *s, const struct core *c)
 {
+	if (c->view->n > s->cut_members) /* one that returns from a split counts like a joiner */
+		return false;
 	for (size_t i = 0; i < c->view->n; i++)
 		if (c->view->member[i].active_generation == 0 &&
 		    s->generations_begun != s->cut_generations)

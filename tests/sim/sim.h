@@ -190,6 +190,7 @@ struct sim {
 	/* when nothing was on its way any more, and what was acknowledged then */
 	uint64_t cut_off_us, cut_acked[SIM_NODES][2], cut_generations;
 	uint32_t cut_reported; /* set of those whose pair with it was reported before that */
+	size_t cut_members;    /* in its view when the cut began */
 
 	/* the recovery lock */
 	bool has_lock;
