@@ -46,6 +46,8 @@ struct core_db_info {
 };
 /* Database number i, in the order of attaching; -ENOENT after the last */
 int core_db_info(const struct core *c, size_t i, struct core_db_info *info);
+/* The database with this id; false if none is attached */
+bool core_db_by_id(const struct core *c, uint32_t db_id, struct core_db_info *info);
 /* A database's histograms, which the world reads and adds to, also inside an op. Lent until the next event;
  * NULL: no such database */
 struct core_db_times *core_db_times(struct core *c, uint32_t db_id);

@@ -293,6 +293,13 @@ int core_db_info(const struct core *c, size_t i, struct core_db_info *info)
 	return 0;
 }
 
+bool core_db_by_id(const struct core *c, uint32_t db_id, struct core_db_info *info)
+{
+	const struct db *db = db_get(c, db_id);
+
+	return db != NULL && core_db_info(c, db_index(c, db), info) == 0;
+}
+
 void core_commit_waits(const struct core *c, uint64_t client, struct core_waiters *w)
 {
 	const struct commit *m = LIST_FIRST(&c->replicas->commits);

@@ -204,9 +204,7 @@ static void attach_without_quorum(struct clients *s, struct attach_wait *wait)
 	struct attach_wait copy = *wait;
 	struct core_db_info info;
 
-	for (size_t i = 0; core_db_info(s->engine->core, i, &info) == 0; i++) {
-		if (info.db_id != wait->db_id || !is_persistent)
-			continue;
+	if (is_persistent && core_db_by_id(s->engine->core, wait->db_id, &info)) {
 		if (!info.content.is_damaged && (info.flags & DB_PERSISTENT) != 0 &&
 		    wait_remove(s, wait))
 			attach_answer(s, &copy, 0);
@@ -260,19 +258,14 @@ void control_attach_active(struct clients *s)
 static int attach_check_type(struct engine *e, const struct attach_wait *wait)
 {
 	struct core_db_info info;
+	uint32_t missing;
 
-	for (size_t i = 0; core_db_info(e->core, i, &info) == 0; i++) {
-		uint32_t missing = wait->db_flags & ~info.flags;
-
-		if (info.db_id != wait->db_id)
-			continue;
-		if (missing == 0)
-			return 0;
-		return (missing & ~DB_PROPERTIES) == 0 && (info.flags & ~DB_PROPERTIES) == 0
-			   ? -EINPROGRESS
-			   : -EINVAL;
-	}
-	return -ENOENT;
+	if (!core_db_by_id(e->core, wait->db_id, &info))
+		return -ENOENT;
+	missing = wait->db_flags & ~info.flags;
+	if (missing == 0)
+		return 0;
+	return ((missing | info.flags) & ~DB_PROPERTIES) == 0 ? -EINPROGRESS : -EINVAL;
 }
 
 void clients_attached(struct engine *e, uint32_t db_id, int status)

@@ -47,13 +47,9 @@ static enum answer_cause commit_cause(const struct client *cl, int status)
 {
 	const struct core *core = cl->owner->engine->core;
 	struct core_db_info db;
-	size_t i = 0;
-	int rc;
 
-	while ((rc = core_db_info(core, i, &db)) == 0 && db.db_id != cl->commit_db)
-		i++;
-	if (cl->commit_seq == 0 || status == COMMIT_TOO_LARGE || rc != 0 ||
-	    !db_flags_replicated(db.flags))
+	if (cl->commit_seq == 0 || status == COMMIT_TOO_LARGE ||
+	    !core_db_by_id(core, cl->commit_db, &db) || !db_flags_replicated(db.flags))
 		return ANSWER_COMMIT_IMPOSSIBLE;
 	if (db.is_lost)
 		return ANSWER_COMMIT_DECLINED;

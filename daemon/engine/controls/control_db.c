@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <string.h>
-#include "control_forward.h"
 #include "daemon/engine/clients/client_private.h"
 #include "daemon/common/log.h"
 #include "daemon/engine/store/store.h"
@@ -17,13 +16,8 @@ int32_t control_db_find(struct control_request *r, struct control_answer *a,
 
 	if (cursor_u32(&c, &db_id))
 		return control_refuse(a, "malformed database id");
-	/* Each close of a file comes here twice, and a search copies every database's counters */
-	size_t *i = &r->clients->control->db_index[(uint8_t)db_id];
-	if (core_db_info(r->engine->core, *i, info) == 0 && info->db_id == db_id)
+	if (core_db_by_id(r->engine->core, db_id, info))
 		return 0;
-	for (*i = 0; core_db_info(r->engine->core, *i, info) == 0; ++*i)
-		if (info->db_id == db_id)
-			return 0;
 	return control_refuse(a, "no database with the id 0x%08x is attached", db_id);
 }
 

@@ -8,8 +8,6 @@
 
 struct control_state {
 	uint8_t *data; /* CONTROL_DATA_SIZE: of the answer being made */
-	size_t db_index[UINT8_MAX +
-			1]; /* by the low byte of its id: where a database was last found */
 
 	/* control_forward.c */
 	LIST_HEAD(, control_wait) waits; /* for answers from other nodes */

@@ -19,10 +19,8 @@ static bool traverse_is_frozen(const struct engine *e, uint32_t db_id)
 	struct core_db_info info;
 
 	core_status(e->core, &status);
-	for (size_t i = 0; status.is_frozen && core_db_info(e->core, i, &info) == 0; i++)
-		if (info.db_id == db_id)
-			return (info.flags & (DB_PERSISTENT | DB_REPLICATED)) == 0;
-	return false;
+	return status.is_frozen && core_db_by_id(e->core, db_id, &info) &&
+	       (info.flags & (DB_PERSISTENT | DB_REPLICATED)) == 0;
 }
 
 /* An admin would rather see these fail than hang. Any other program may be a server, which a disconnect would end. */

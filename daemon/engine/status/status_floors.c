@@ -96,10 +96,7 @@ static struct core_content version_by_id(const struct engine *e, uint32_t db_id)
 {
 	struct core_db_info info;
 
-	for (size_t i = 0; core_db_info(e->core, i, &info) == 0; i++)
-		if (info.db_id == db_id)
-			return info.content;
-	return (struct core_content){ 0 };
+	return core_db_by_id(e->core, db_id, &info) ? info.content : (struct core_content){ 0 };
 }
 
 /* These three list the first few databases, and return the total */

@@ -126,10 +126,7 @@ static const char *name_of_db(const struct engine *e, const struct wait *x)
 
 	if (x->name[0] != '\0')
 		return x->name;
-	for (size_t i = 0; core_db_info(e->core, i, &info) == 0; i++)
-		if (info.db_id == x->db_id)
-			return info.name;
-	return "a database";
+	return core_db_by_id(e->core, x->db_id, &info) ? info.name : "a database";
 }
 
 /* "1 client request and process 300 (smbd) and node2" */

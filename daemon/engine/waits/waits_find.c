@@ -229,9 +229,8 @@ static void find_attach(void *arg, uint32_t db_id, const char *name, uint64_t si
 		return;
 	x->calls++;
 	snprintf(x->name, sizeof(x->name), "%s", name);
-	for (size_t i = 0; core_db_info(f->s->engine->core, i, &info) == 0; i++)
-		if (info.db_id == db_id && info.is_behind && !info.is_lost)
-			x->pnn_from = info.source.v;
+	if (core_db_by_id(f->s->engine->core, db_id, &info) && info.is_behind && !info.is_lost)
+		x->pnn_from = info.source.v;
 }
 
 /* A request that waits for the answers of other nodes */

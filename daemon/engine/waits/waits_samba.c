@@ -133,10 +133,9 @@ static void wait_describe(const struct engine *e, struct wait *x, struct slice k
 	x->file[0] = '\0';
 	if (samba_transaction_key(key, &locked_id)) {
 		snprintf(x->text, sizeof(x->text), "a transaction lock");
-		for (size_t i = 0; core_db_info(e->core, i, &info) == 0; i++)
-			if (info.db_id == locked_id)
-				snprintf(x->text, sizeof(x->text), "the transaction lock of %.64s",
-					 info.name);
+		if (core_db_by_id(e->core, locked_id, &info))
+			snprintf(x->text, sizeof(x->text), "the transaction lock of %.64s",
+				 info.name);
 		return;
 	}
 	snprintf(x->text, sizeof(x->text), "Samba's lock of the file with inode %" PRIu64,

@@ -62,10 +62,7 @@ static struct core_db_info info_of(const struct core *c)
 {
 	struct core_db_info info;
 
-	for (size_t i = 0; core_db_info(c, i, &info) == 0; i++)
-		if (info.db_id == p_id())
-			return info;
-	fail();
+	assert_true(core_db_by_id(c, p_id(), &info));
 	return info;
 }
 

@@ -193,6 +193,7 @@ static void test_bad_arguments(void **state)
 	assert_int_equal(core_forward(c, PEER, slice_of("", CORE_MAX_RECORD + 1)), -EMSGSIZE);
 	assert_int_equal(core_floors_found(c, NAME), -EBADMSG);
 	assert_null(core_db_times(c, A_ID + 1));
+	assert_false(core_db_by_id(c, A_ID + 1, &(struct core_db_info){ 0 }));
 	core_node_kept_off(c, NOBODY, true);
 	assert_int_equal(c->membership->kept_off.n, 0);
 }

@@ -538,6 +538,14 @@ int core_db_info(const struct core *c, size_t i, struct core_db_info *info)
 	return 0;
 }
 
+bool core_db_by_id(const struct core *c, uint32_t db_id, struct core_db_info *info)
+{
+	for (size_t i = 0; core_db_info(c, i, info) == 0; i++)
+		if (info->db_id == db_id)
+			return true;
+	return false;
+}
+
 /* Only what is a commit of the whole: count of records, kept for the next */
 void core_replace(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_id,
 		  struct slice records)
