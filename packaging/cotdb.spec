@@ -18,7 +18,7 @@
 %global timers cotdb-backup.timer cotdb-metrics.timer
 
 Name:           cotdb
-Version:        0.5.0~dev
+Version:        0.5.0
 Release:        1%{?dist}
 Summary:        Samba's clustered database on corosync and Pacemaker
 License:        GPL-3.0-or-later
@@ -213,8 +213,8 @@ fi
 %{_libdir}/pkgconfig/libcotdb.pc
 
 %changelog
-* Thu Dec 31 2026 cotdb developers <cotdb@example.org> - 0.5.0~dev-1
-- In development; NEWS tells what is new.
+* Fri Jan 01 2027 cotdb developers <cotdb@example.org> - 0.5.0-1
+- Release 0.5.0; NEWS tells what is new.
 
 * Wed Dec 30 2026 cotdb developers <cotdb@example.org> - 0.4.0-1
 - Release 0.4.0; NEWS tells what is new.
