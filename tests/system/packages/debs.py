@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """debs.py: cotdb's Debian packages, for the tests of the packages and for the virtual machines with systemd.
 
-A fresh Debian builds them from the files that git knows, with what they declare to need, by the commands that
+A fresh Debian builds them from the files of the tarball, with what they declare to need, by the commands that
 doc/install.md has. That includes `make check`. They are kept until one of the files changes that it may use.
 
 $COTDB_PACKAGES: a directory with packages that are to be tested instead.
@@ -19,6 +19,7 @@ HERE = os.path.dirname(os.path.realpath(__file__))
 sys.path[:0] = [HERE + "/../../support", HERE + "/../cluster"]
 from debian_root import CACHE, DebianRoot, locked                               # noqa: E402
 from harness import SOURCE, expect_equal, say, skip                             # noqa: E402
+from build import BUILD                                                         # noqa: E402
 
 APT_INSTALL = "apt-get install -y --no-install-recommends "
 # By the build, which takes only C and Python modules from tests/system
@@ -41,11 +42,10 @@ def sources() -> list[str]:
     return [name for name in done.stdout.split("\0") if os.path.isfile(f"{SOURCE}/{name}")]
 
 
-def build(release: str, names: list[str], directory: str) -> None:
+def build(release: str, directory: str) -> None:
     with DebianRoot(release) as root:
         place = root.directory + "/tmp"
-        os.mkdir(place + "/cotdb")
-        subprocess.run(["cp", "--parents", "-t", place + "/cotdb", *names], cwd=SOURCE, check=True)
+        subprocess.run(["make", "-s", "-C", BUILD, "distdir", f"distdir={place}/cotdb"], check=True)
         sh(root, "apt-get update && cd /tmp/cotdb && apt-get build-dep -y .")
         say("the packages are being made")
         sh(root, f"cd /tmp/cotdb && DEB_BUILD_OPTIONS=parallel={os.cpu_count()} dpkg-buildpackage -us -uc -b")
@@ -64,8 +64,8 @@ def copy(release: str, to: str) -> None:
 
     if ready := os.environ.get("COTDB_PACKAGES"):
         return copy_from(ready)
-    names, digest = sources(), hashlib.sha256()
-    for name in names:
+    digest = hashlib.sha256()
+    for name in sources():
         if not UNUSED.fullmatch(name):
             with open(f"{SOURCE}/{name}", "rb") as file:
                 digest.update(f"{name} {os.access(file.name, os.X_OK)}".encode() + file.read())
@@ -75,5 +75,5 @@ def copy(release: str, to: str) -> None:
         if not os.path.isdir(directory):
             for old in glob.glob(f"{glob.escape(CACHE)}/debs-{release}-*"):
                 shutil.rmtree(old)
-            build(release, names, directory)
+            build(release, directory)
         copy_from(directory)
