@@ -6,14 +6,19 @@
 #include <stdlib.h>
 #include "tools/check/failover.h"
 
-#define SCHEDULER_MS 120000U
+#define SCHEDULER_MIN_MS 120000U
+
+static unsigned int scheduler_ms(const struct setup *s)
+{
+	return s->t->timeout_ms > SCHEDULER_MIN_MS ? s->t->timeout_ms : SCHEDULER_MIN_MS;
+}
 
 void forecast_disturbances(struct setup *s, xmlDoc *after, const struct texts *expected)
 {
 	struct cib *planned = edit_read(after);
 	struct failover_effects effects = { .n = 0 };
 
-	if (!failover_effects_find(planned, SCHEDULER_MS, &effects))
+	if (!failover_effects_find(planned, scheduler_ms(s), &effects))
 		setup_refuse(s, "cannot tell what Pacemaker would do: %s", effects.error);
 	for (const struct failover_effect *e = effects.list; e < effects.list + effects.n; e++) {
 		char *step = text_format("Pacemaker: as a result, %s %s, which runs on %s", e->verb,
@@ -41,9 +46,9 @@ void forecast_failover(struct setup *s, xmlDoc *after)
 	struct cib *planned = edit_read(after);
 	struct cib_findings then = { .n = 0 }, now = { .n = 0 };
 
-	check_failover_planned(planned, SCHEDULER_MS, &then);
+	check_failover_planned(planned, scheduler_ms(s), &then);
 	if (then.n > 0 && s->stage != SETUP_NEW)
-		check_failover_planned(s->cib, SCHEDULER_MS, &now);
+		check_failover_planned(s->cib, scheduler_ms(s), &now);
 	for (const struct cib_finding *f = then.list; f < then.list + then.n; f++) {
 		if (f->severity == CIB_INFO)
 			continue;
