@@ -174,7 +174,9 @@ void core_status(const struct core *c, struct core_status *s)
 	s->generation = c->active.generation;
 	s->leader = c->is_active && !c->is_frozen ? c->active.leader : PNN_UNKNOWN;
 	s->has_lock_held = c->membership->reclock.fsm.state != RECLOCK_FREE;
-	s->since_ms = s->is_active ? c->view->serving_ms : c->view->begin_ms;
+	s->since_ms = s->is_active   ? c->view->serving_ms
+		      : c->is_frozen ? c->view->frozen_ms
+				     : c->view->begin_ms;
 	if (s->last_recovery_start_ms != 0 && s->last_recovery_end_ms > s->last_recovery_start_ms)
 		s->last_recovery_ms = s->last_recovery_end_ms - s->last_recovery_start_ms;
 	s->locations = c->records->locations.n;

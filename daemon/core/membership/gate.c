@@ -74,6 +74,8 @@ void gate_freeze(struct core *c)
 		return;
 	if (!c->view->is_quorate && !c->is_frozen) {
 		c->is_frozen = true;
+		c->view->frozen_ms =
+		    c->view->fsm.state == CORE_VIEW_ACTIVE ? core_now(c) : c->view->begin_ms;
 		core_log(c, CORE_LOG_WARNING,
 			 "quorum lost: clients are blocked until it returns | generation=%u",
 			 c->membership->generation);
@@ -82,6 +84,7 @@ void gate_freeze(struct core *c)
 	} else if (c->view->is_quorate && c->is_frozen && c->view->fsm.state == CORE_VIEW_ACTIVE &&
 		   view_has_one_ring(c->view)) {
 		c->is_frozen = false;
+		c->view->serving_ms = core_now(c);
 		core_log(c, CORE_LOG_NOTICE, "quorum regained: clients continue | generation=%u",
 			 c->membership->generation);
 		c->ops->unfreeze(c->world);

@@ -149,6 +149,7 @@ struct view {
 	/* begin: since when no view has been active; gather: since when this one is being made */
 	uint64_t begin_ms, gather_ms, held_ms, relead_ms, silent_ms, settle_ms;
 	uint64_t serving_ms; /* since when this node has served without a break that it reports */
+	uint64_t frozen_ms;  /* while it is frozen: since when it has not served */
 	/* when a node came into the ring, or its daemon went: that may be about to come */
 	uint64_t company_ms;
 	uint32_t silent_turn;		  /* of those that owe an answer */

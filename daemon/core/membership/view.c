@@ -429,7 +429,7 @@ static void view_activate(struct core *c)
 		c->ops->status_changed(c->world);
 		return;
 	}
-	if (!c->is_active || c->is_frozen || core_now(c) >= v->settle_ms)
+	if (!c->is_active || core_now(c) >= v->settle_ms)
 		v->serving_ms = core_now(c);
 	view_forget(c);
 	for (size_t i = 0; i < n; i++) {

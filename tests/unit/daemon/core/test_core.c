@@ -51,6 +51,29 @@ static void test_no_leader_without_quorum(void **state)
 	core_free(c);
 }
 
+/* The view stays active if quorum goes and returns with a node that runs no engine */
+static void test_durations_follow_quorum(void **state)
+{
+	struct world w;
+	struct core *c = node_alone(&w);
+	struct core_status s;
+
+	(void)state;
+	for (int i = 0; i < 3; i++) {
+		w.now += 1000;
+		core_quorum(c, i == 1, ring, NULL, 0);
+		core_status(c, &s);
+		assert_int_equal(s.is_active, i == 1);
+		assert_int_equal(s.since_ms, w.now);
+	}
+	/* A new view does not restart the wait */
+	w.now += 1000;
+	core_membership(c, both, 1, ring);
+	core_status(c, &s);
+	assert_int_equal(s.since_ms, w.now - 1000);
+	core_free(c);
+}
+
 /* Quorum goes with a node that runs no engine, so the group and its view stay */
 static void test_no_accept_without_quorum(void **state)
 {
@@ -505,6 +528,7 @@ int main(void)
 		cmocka_unit_test(test_prefetch),
 		cmocka_unit_test(test_alone),
 		cmocka_unit_test(test_no_leader_without_quorum),
+		cmocka_unit_test(test_durations_follow_quorum),
 		cmocka_unit_test(test_no_accept_without_quorum),
 		cmocka_unit_test(test_no_commit_without_quorum),
 		cmocka_unit_test(test_busy_chain),
