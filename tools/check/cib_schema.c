@@ -12,24 +12,30 @@
 #include <string.h>
 #include <libxml/relaxng.h>
 #include <libxml/tree.h>
+#include <libxml/xpath.h>
 
-/* libxml2 complains on every level that contains the mistake: the lowest in the text is nearest */
+/* libxml2 complains on every level that contains the mistake: the last element is nearest.
+ * Line numbers cannot tell, because Pacemaker sends the whole CIB in one line. */
 struct nearest {
+	xmlNode *element;
 	int line;
 	char text[CIB_TEXT_SIZE / 2];
 };
 
 static void keep_nearest(void *arg, const xmlError *e)
 {
-	const xmlNode *node = e->node;
+	xmlNode *node = e->node;
 	struct nearest *n = arg;
 	xmlChar *id = NULL;
 	size_t len;
 
-	if (e->message == NULL || (n->text[0] != '\0' && e->line <= n->line))
+	if (node != NULL && node->type != XML_ELEMENT_NODE)
+		node = node->parent;
+	if (e->message == NULL || (n->element != NULL && xmlXPathCmpNodes(n->element, node) != 1))
 		return;
+	n->element = node;
 	n->line = e->line;
-	if (node != NULL && node->type == XML_ELEMENT_NODE)
+	if (node != NULL)
 		id = xmlGetProp(node, (const xmlChar *)"id");
 	(void)snprintf(n->text, sizeof(n->text), "%s%s%s%s", id != NULL ? "element " : "",
 		       id != NULL ? (const char *)node->name : "", id != NULL ? " " : "",

@@ -597,6 +597,20 @@ static void schema(void **state)
 	}
 }
 
+static void schema_names_the_element_within_a_line(void **state)
+{
+	struct cib *cib =
+	    changed("-recovery_lock\"/>", "\"/><nvpair id=\"bad\" name=\"port\" value=\"x\"/>");
+	struct cib_findings f = { 0 };
+
+	(void)state;
+	assert_int_equal(cib_schema_check(cib, SCHEMA, &f), 0);
+	assert_int_equal(f.n, 1);
+	assert_non_null(strstr(f.list[0].text, "element nvpair bad:"));
+	cib_free(cib);
+	cib_findings_free(&f);
+}
+
 static void schema_that_is_not_there(void **state)
 {
 	struct cib *cib = read_file(GOOD);
@@ -647,6 +661,7 @@ int main(void)
 		cmocka_unit_test(stop_with_dlm),
 		cmocka_unit_test(waits_for_all),
 		cmocka_unit_test(schema),
+		cmocka_unit_test(schema_names_the_element_within_a_line),
 		cmocka_unit_test(schema_that_is_not_there),
 		cmocka_unit_test(schema_knows_every_option),
 	};
