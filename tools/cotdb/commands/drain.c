@@ -26,10 +26,14 @@ static int drain_show(struct tool *t, struct json_object *status, enum tool_exit
 		json_object_put(status);
 		return tool_print_json(t, draining, code);
 	}
-	print_line(stdout, "%s: %s records handed over, %s left",
-		   field_text(draining, "state", "?"), field_text(draining, "given", "?"),
-		   field_number(draining, "passes", 0) == 0 ? "an unknown number"
-							    : field_text(draining, "left", "?"));
+	if (strcmp(field_text(draining, "state", "?"), "off") == 0)
+		print_line(stdout, "off: this node is not draining");
+	else
+		print_line(stdout, "%s: %s records handed over, %s left",
+			   field_text(draining, "state", "?"), field_text(draining, "given", "?"),
+			   field_number(draining, "passes", 0) == 0
+			       ? "an unknown number"
+			       : field_text(draining, "left", "?"));
 	rc = fflush(stdout) == 0 ? (int)code : TOOL_EXIT_FAILED;
 	json_object_put(status);
 	return rc;
