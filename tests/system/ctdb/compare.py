@@ -158,7 +158,8 @@ use `ctdb status` instead.
 `disable`, `stop` and `ban` return when Pacemaker has taken the service addresses off the node; they may not be up
 elsewhere yet. After 100 s the command fails with exit code 1, and the node stays out of service. If it is out of
 service already, `ctdb` returns at once, so use `ipreallocate` to wait again. `enable`, `continue` and `unban` do not
-wait for the node to start; `cotdb wait-serving NODE` does.
+wait for the node to start; `cotdb wait-serving NODE` does. After a standby by Pacemaker's own tools, use
+`crm_resource --wait`: `ipreallocate` may not know of it yet.
 
 `disable`, `stop` and `ban` need the addresses ordered after smbd, as setup has them. Otherwise they may fail on their
 own node, or return too early with `-n`. They never wait for addresses that are only in `service_addresses`.
