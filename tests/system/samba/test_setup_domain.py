@@ -144,9 +144,15 @@ def test_join_later_in_place_of_another_server():
         for damage in ("net conf delparm global 'idmap config * : backend'; net conf delparm global workgroup",
                        "net conf delparm global 'idmap config * : range'; net conf delparm global security",
                        f"net ads dns register files.{REALM} {smbd.ADDRESSES[0]} -P",
-                       "crm_resource -r p_smbd -d winbindd",
-                       f"samba-tool computer delete FILES -s /dev/null -H ldap://{ADDRESS} -U {ADMINISTRATOR}"):
+                       "crm_resource -r p_smbd -d winbindd"):
             c.sh(1, damage)
             assert answer(c, 1, join + " --yes")["changed"], damage
             assert sorted(c.sh(1, "net conf list").splitlines()) == whole
             c.sh(1, "cotdb verify -A /run/admin", 200)
+
+        # This also empties the name in DNS, which still belongs to the deleted account
+        c.sh(1, f"samba-tool computer delete FILES -s /dev/null -H ldap://{ADDRESS} -U {ADMINISTRATOR}")
+        note, = (note for note in answer(c, 1, join + " --yes")["notes"] if "machine account could not" in note)
+        assert sorted(c.sh(1, "net conf list").splitlines()) == whole
+        c.sh(1, note.rpartition(": ")[2].replace(" -P", f" -U {ADMINISTRATOR}"))
+        c.sh(1, "cotdb verify -A /run/admin", 200)
