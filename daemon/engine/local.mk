@@ -73,6 +73,7 @@ libclients_a_SOURCES = \
 	daemon/engine/clients/client_files.c \
 	daemon/engine/clients/client_private.h \
 	daemon/engine/clients/client_queue.c daemon/engine/clients/client_queue.h \
+	daemon/engine/clients/client_reallocated.c \
 	daemon/engine/clients/client_service.c \
 	daemon/engine/clients/client_socket.c \
 	daemon/engine/clients/client_stream.c \

@@ -44,7 +44,7 @@ static void call_fail(struct client *cl, uint32_t reqid, enum answer_cause cause
 		return;
 	if (cl->timed_reqid == reqid)
 		cl->timed_us = 0;
-	uint8_t *p = client_output(cl, size, true);
+	uint8_t *p = client_output_reply(cl, size, reqid);
 	if (p) {
 		struct writer w = writer_of(p, size);
 		reply_error_encode(&w, &h, &m);
@@ -69,7 +69,7 @@ void clients_call_reply(struct engine *e, uint64_t client, uint32_t reqid, struc
 	struct packet_header h = reply_header(e->clients, reqid);
 	struct reply_call m = { .status = 0, .data = data };
 	size_t size = reply_call_size(&m);
-	uint8_t *p = cl ? client_output(cl, size, true) : NULL;
+	uint8_t *p = cl ? client_output_reply(cl, size, reqid) : NULL;
 
 	if (p == NULL)
 		return;
@@ -95,10 +95,12 @@ void clients_message(struct engine *e, uint64_t client, uint64_t srvid, struct s
 	if (client == CLIENT_ID_SERVICE)
 		clients_service_message(e->clients, srvid, data);
 	struct client *cl = client_find(e->clients, client);
+	if (srvid == CTDB_SRVID_IPREALLOCATED && cl != NULL && client_reallocated_hold(cl))
+		return;
 	struct packet_header h = reply_header(e->clients, 0);
 	struct req_message m = { .srvid = srvid, .data = data };
 	size_t size = req_message_size(&m);
-	uint8_t *p = cl ? client_output(cl, size, false) : NULL;
+	uint8_t *p = cl ? client_output(cl, size) : NULL;
 
 	if (p) {
 		struct writer w = writer_of(p, size);
@@ -151,6 +153,7 @@ static void packet_call(struct client *cl, const struct packet_header *h, struct
 
 	cl->owner->counters.req_call++;
 	cl->owner->counters.questions++;
+	cl->awaited_reqid = h->reqid;
 	if (req_call_decode(body, &m) != 0)
 		call_fail(cl, h->reqid, ANSWER_CALL_IMPOSSIBLE, "malformed record request");
 	else if (m.key.len == 0 || m.key.len > CORE_MAX_KEY)
@@ -193,10 +196,12 @@ static void packet_control(struct client *cl, const struct packet_header *h, str
 		control_malformed(cl, h);
 		return;
 	}
-	if (m.flags & CTDB_CONTROL_NOREPLY)
+	if (m.flags & CTDB_CONTROL_NOREPLY) {
 		cl->owner->counters.notes++;
-	else
+	} else {
 		cl->owner->counters.questions++;
+		cl->awaited_reqid = h->reqid;
+	}
 	control_request(cl, h, &m);
 }
 

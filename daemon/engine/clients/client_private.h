@@ -108,6 +108,10 @@ struct client {
 	enum standby moved_to;
 	uint64_t takeover_srvid;
 	uint64_t takeover_end_ms; /* 0: it waits for no takeover run */
+
+	uint32_t
+	    awaited_reqid; /* of its last request, until that is answered; Samba never uses 0 */
+	loop_timer reallocated_timer; /* 0: no IPREALLOCATED is held back */
 };
 
 struct clients {
@@ -201,7 +205,9 @@ void client_end_all(struct clients *s);
 
 /* Room for a packet of that size (a multiple of 8) in the client's output, to be filled at once;
  * NULL: it will not be sent. */
-uint8_t *client_output(struct client *cl, size_t size, bool is_reply);
+uint8_t *client_output(struct client *cl, size_t size);
+/* The same for the reply to a request */
+uint8_t *client_output_reply(struct client *cl, size_t size, uint32_t reqid);
 int client_poll_begin(struct client *cl);
 /* Ends the connection as the client sees it. It stays a client, so that its process exists for others, until it has
  * closed its side, too: a process that does not read goes on using its files and locks. */
@@ -243,6 +249,11 @@ void clients_service_answer(struct clients *s);
 /* A new generation is served: RECONFIGURE, and IPREALLOCATED after it */
 void clients_tell_generation(struct clients *s);
 void clients_tell_addresses(struct clients *s);
+
+/* ---- client_reallocated.c ---- */
+
+/* True if IPREALLOCATED must not be sent to the client now. It is then sent later. */
+bool client_reallocated_hold(struct client *cl);
 
 /* ---- client_takeover.c ---- */
 

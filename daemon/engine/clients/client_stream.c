@@ -197,7 +197,7 @@ int client_poll_begin(struct client *cl)
 	return rc;
 }
 
-uint8_t *client_output(struct client *cl, size_t size, bool is_reply)
+uint8_t *client_output(struct client *cl, size_t size)
 {
 	struct clients *s = cl->owner;
 	size_t limit = (size_t)tunable_get(&s->tunables, TUNABLE_MaxQueueDropMsg) *
@@ -222,7 +222,16 @@ uint8_t *client_output(struct client *cl, size_t size, bool is_reply)
 		cl->is_dirty = true;
 		LIST_INSERT_HEAD(&s->dirty, cl, dirty_link);
 	}
-	if (is_reply) {
+	return p;
+}
+
+uint8_t *client_output_reply(struct client *cl, size_t size, uint32_t reqid)
+{
+	uint8_t *p = client_output(cl, size);
+
+	if (cl->awaited_reqid == reqid)
+		cl->awaited_reqid = 0;
+	if (p != NULL) {
 		cl->reply_bytes += size;
 		if (cl->reply_bytes > CLIENT_OUTPUT_PAUSE)
 			cl->pause |= PAUSE_OUTPUT;

@@ -128,6 +128,7 @@ static void client_end(struct client *cl)
 	queue_clear(&cl->out, &s->pool);
 	queue_clear(&cl->held, &s->pool);
 	retry_client_gone(cl);
+	loop_timer_del(e->loop, cl->reallocated_timer);
 	free(cl->attached);
 	free(cl->tcp);
 	free(cl->blocked);

@@ -73,7 +73,7 @@ static void control_write(struct client *cl, uint32_t reqid, int32_t status, str
 	if (status != 0 && text[0] != '\0')
 		control_refused(cl, reqid, text);
 	size_t size = reply_control_size(&m);
-	uint8_t *p = client_output(cl, size, true);
+	uint8_t *p = client_output_reply(cl, size, reqid);
 	if (p) {
 		struct writer w = writer_of(p, size);
 		reply_control_encode(&w, &h, &m);

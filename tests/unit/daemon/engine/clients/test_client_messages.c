@@ -453,6 +453,28 @@ static void expect_told(struct peer *p, int32_t status)
 	assert_int_equal(a.control.status, status);
 }
 
+/* rpcd_witness would discard the reply if the message came first */
+static void test_reallocated_waits_for_reply(void **state)
+{
+	struct peer *p = peer_open();
+	struct answer a;
+
+	(void)state;
+	register_srvid(p, CTDB_SRVID_SAMBA_PROCESS);
+	register_srvid(p, CTDB_SRVID_IPREALLOCATED);
+	peer_command(p, WORLD_NODE_2_GONE);
+	(void)ask_node_2(p, CTDB_CONTROL_PROCESS_EXISTS);
+	for (int i = 0; i < 2; i++) {
+		peer_command(p, i == 0 ? WORLD_ADDRESS_HERE : WORLD_ADDRESS_GONE);
+		assert_int_equal(peer_receive_for(p, &a, SILENCE_MS), -1);
+	}
+	peer_command(p, WORLD_NODE_2_FENCED);
+	expect_told(p, -1);
+	expect_message(p, CTDB_SRVID_IPREALLOCATED, &a);
+	assert_int_equal(peer_receive_for(p, &a, SILENCE_MS), -1);
+	peer_close(p);
+}
+
 static void test_process_of_lost_node(void **state)
 {
 	static const uint32_t opcodes[] = { CTDB_CONTROL_PROCESS_EXISTS,
@@ -523,6 +545,7 @@ static int tests_run(void)
 		ACTIVE(test_notify_drops_its_receiver),
 		ACTIVE(test_leader),
 		ACTIVE(test_generation),
+		ACTIVE(test_reallocated_waits_for_reply),
 		ACTIVE(test_addresses),
 		ACTIVE(test_service),
 		ACTIVE(test_orphan),
