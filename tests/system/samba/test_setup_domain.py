@@ -152,7 +152,9 @@ def test_join_later_in_place_of_another_server():
 
         # This also empties the name in DNS, which still belongs to the deleted account
         c.sh(1, f"samba-tool computer delete FILES -s /dev/null -H ldap://{ADDRESS} -U {ADMINISTRATOR}")
-        note, = (note for note in answer(c, 1, join + " --yes")["notes"] if "machine account could not" in note)
+        done = answer(c, 1, join + " --yes")
+        assert done["changed"]
+        note, = (note for note in done["notes"] if "machine account could not" in note)
         assert sorted(c.sh(1, "net conf list").splitlines()) == whole
         c.sh(1, note.rpartition(": ")[2].replace(" -P", f" -U {ADMINISTRATOR}"))
         c.sh(1, "cotdb verify -A /run/admin", 200)
