@@ -109,8 +109,8 @@ struct client {
 	uint64_t takeover_srvid;
 	uint64_t takeover_end_ms; /* 0: it waits for no takeover run */
 
-	uint32_t
-	    awaited_reqid; /* of its last request, until that is answered; Samba never uses 0 */
+	/* The id of its last request, until that is answered. Samba never uses 0. */
+	uint32_t awaited_reqid;
 	loop_timer reallocated_timer; /* 0: no IPREALLOCATED is held back */
 };
 

@@ -23,7 +23,7 @@ static bool socket_has_bytes(int fd, unsigned long queue)
 	return ioctl(fd, queue, &n) == 0 && n > 0;
 }
 
-/* The tests follow the process, which may advance meanwhile: it reads a packet, runs, and sends a request */
+/* The order matters, because the process may advance meanwhile: it reads a packet, runs, and sends a request */
 static bool client_is_busy(const struct client *cl)
 {
 	struct process p;
