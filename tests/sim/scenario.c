@@ -13,7 +13,9 @@ bool sim_run_until(struct sim *s, uint64_t until_us, bool (*is_done)(struct sim 
 	uint32_t look = 0;
 
 	while (!s->has_failed && s->now_us < until_us) {
-		if (look++ % 64 == 0 && is_done(s))
+		const bool is_last = s->queue.n > 0 && s->queue.heap[0].at_us >= until_us;
+
+		if ((look++ % 64 == 0 || is_last) && is_done(s))
 			return true;
 		if (!event_run(s))
 			return is_done(s);
