@@ -20,7 +20,7 @@ static bool traverse_is_frozen(const struct engine *e, uint32_t db_id)
 
 	core_status(e->core, &status);
 	return status.is_frozen && core_db_by_id(e->core, db_id, &info) &&
-	       (info.flags & (DB_PERSISTENT | DB_REPLICATED)) == 0;
+	       !db_flags_replicated(info.flags);
 }
 
 /* An admin would rather see these fail than hang. Any other program may be a server, which a disconnect would end. */
