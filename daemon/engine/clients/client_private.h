@@ -112,6 +112,7 @@ struct client {
 	/* The id of its last request, until that is answered. Samba never uses 0. */
 	uint32_t awaited_reqid;
 	loop_timer reallocated_timer; /* 0: no IPREALLOCATED is held back */
+	uint64_t reallocated_polls;   /* since it has been held back */
 };
 
 struct clients {

@@ -12,9 +12,11 @@
 #include <linux/sockios.h>
 #include <sys/ioctl.h>
 #include "daemon/common/fatal.h"
+#include "daemon/common/log.h"
 #include "lib/proc.h"
 
-#define POLL_MS 20U
+#define POLL_MS	   20U
+#define WARNING_MS 5000U
 
 static bool socket_has_bytes(int fd, unsigned long queue)
 {
@@ -47,8 +49,15 @@ bool client_reallocated_hold(struct client *cl)
 {
 	if (cl->reallocated_timer != 0)
 		return true;
-	if (!cl->is_samba || !client_is_busy(cl))
+	if (!cl->is_samba || !client_is_busy(cl)) {
+		cl->reallocated_polls = 0;
 		return false;
+	}
+	if (cl->reallocated_polls++ == WARNING_MS / POLL_MS)
+		log_warning("a Samba process is busy or stopped, and learns where the service "
+			    "addresses are only once it is idle; if it hangs, restart it | "
+			    "pid=%d waited_ms=%u",
+			    (int)cl->pid, WARNING_MS);
 	if (loop_timer_add(cl->owner->engine->loop, POLL_MS, cl, reallocated_retry,
 			   &cl->reallocated_timer) != 0)
 		fatal(REASON_ENGINE_RESTARTING, "out of memory for a timer");
