@@ -41,7 +41,9 @@ void progress_active(struct core *c)
 	c->count.records_swept = 0;
 }
 
+/* The old generation's sweep can end while a new view is gathered, and the recovery then goes on */
 void progress_swept(struct core *c)
 {
-	c->count.recovery.swept_ms = core_now(c);
+	if (c->count.recovery.generation != 0)
+		c->count.recovery.swept_ms = core_now(c);
 }

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdlib.h>
 #include <cmocka.h>
-#include "core_world.h"
+#include "core_peer.h"
 
 /* A database that is attached while an older one is swept does not keep the sweep from ending, and
  * a record is had before that */
@@ -379,9 +379,30 @@ static void test_recover(void **state)
 	core_free(c);
 }
 
+/* Otherwise status and the events would report a recovery that has led to no generation */
+static void test_late_sweep_ends_no_recovery(void **state)
+{
+	struct world w;
+	struct core *c = node_with_peer(&w);
+	struct core_db_info db;
+	struct core_status s;
+
+	(void)state;
+	assert_int_equal(core_db_info(c, 0, &db), 0);
+	assert_int_equal(peer_say(c, (struct packet){ .type = PACKET_DONE }), CORE_TAKEN);
+	core_membership(c, both, 1, ring);
+	core_sweep_end(c, db.db_id, core_generation(c));
+	core_status(c, &s);
+	assert_false(s.is_recovering);
+	assert_int_equal(s.recovery.generation, 0);
+	assert_int_equal(s.recovery.swept_ms, 0);
+	core_free(c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_late_sweep_ends_no_recovery),
 		cmocka_unit_test(test_attach_during_sweep),
 		cmocka_unit_test(test_unreadable),
 		cmocka_unit_test(test_attach_fails_here),
