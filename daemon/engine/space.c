@@ -40,6 +40,7 @@ struct space_watch {
 	int reserve_fd; /* -1: none */
 	uint64_t reserve_bytes;
 	bool is_short;
+	struct space shortage; /* as last seen; the released reserve may hide it by now */
 };
 
 static void reserve_take(struct space_watch *w, const char *dir)
@@ -103,6 +104,8 @@ static bool directory_check(struct engine *e, enum space_folder directory, uint6
 		w->seen[directory].level = SPACE_SHORT;
 		w->is_seen[directory] = true;
 	}
+	if (w->seen[directory].level == SPACE_SHORT)
+		w->shortage = w->seen[directory];
 	if (w->is_seen[directory])
 		directory_log_level(w, directory, before, now_ms);
 	return w->seen[directory].level != before;
@@ -125,12 +128,9 @@ static bool watch_is_short(const struct space_watch *w)
 
 static void watch_leave(struct engine *e)
 {
-	const struct space_watch *w = e->space;
-	char text[sizeof(e->stop_text)] = "";
+	char text[sizeof(e->stop_text)];
 
-	for (enum space_folder i = SPACE_VOLATILE; i < SPACE_LOG && text[0] == '\0'; i++)
-		if (w->is_seen[i] && w->seen[i].level == SPACE_SHORT)
-			space_text(&w->seen[i], text, sizeof(text));
+	space_text(&e->space->shortage, text, sizeof(text));
 	log_error("leaving the cluster until this node can store data again: %s", text);
 	engine_leave(e, REASON_NO_SPACE, text);
 }
