@@ -49,7 +49,7 @@ static void states_print(json *report, FILE *out)
 	else if (field_count(report, "unknown") > 0)
 		fputs("; not all is known", out);
 	else if (field_count(report, "not_tested") > 0)
-		fputs("; some shares cannot be tested", out);
+		fputs("; not everything can be tested", out);
 }
 
 static void verdict_print(json *report, FILE *out)
