@@ -12,7 +12,6 @@ from walk_storage import BACKUP, MINOR, SHARES, VOLUME, StorageAdmin
 import smbd        # of the sandbox, which harness.py knows the way to
 
 VISITOR, PASSWORD = "visitor", "Visitor-12345"
-MODULE = "/usr/lib/*/samba/vfs/fileid.so"
 FILLER = VOLUME + "/filler"
 STALLS_S = (25, 25, 25), (80, 80)       # below share_fault_delay, and above it
 BETWEEN_STALLS_S = 17                   # enough for a node to take addresses again
@@ -33,6 +32,11 @@ class OutageAdmin(StorageAdmin):
         """The node with the service address that the step's dice choose"""
         return min(self.watch.holders.get(smbd.ADDRESSES[int(s.dice * 1000) % 2], []), default=1)
 
+    def use_conf(self, k: int, text: str) -> Undo:
+        undo = self.breaks(k, "smb.conf", lambda: self.write_conf(k, self.smb_conf), outlives_boot=True)
+        self.write_conf(k, text)
+        return undo
+
     # ---- the domain ---------------------------------------------------------------------------------
 
     def do_controller_cut(self, s: Fault) -> Undo:
@@ -52,10 +56,8 @@ class OutageAdmin(StorageAdmin):
     # ---- VFS modules --------------------------------------------------------------------------------
 
     def do_module(self, s: Fault) -> Undo:
-        """The module's file is empty, as after an interrupted upgrade"""
-        undo = self.breaks(s.node, "module", lambda: self.run(s.node, f"test -s {MODULE} || umount --lazy {MODULE}"))
-        self.run(s.node, f"touch /run/empty && mount --bind /run/empty {MODULE}")
-        return undo
+        """smb.conf names a module that is not installed. A damaged file would not do: smbd has it in memory."""
+        return self.use_conf(s.node, self.smb_conf.replace("vfs objects = fileid", "vfs objects = fileid absent"))
 
     def do_every_module(self, s: Fault) -> Undo:
         return self.everywhere(s, self.do_module)
@@ -69,9 +71,7 @@ class OutageAdmin(StorageAdmin):
         return undo
 
     def drop_mount_lists(self, s: Fault) -> Undo:
-        undo = self.breaks(s.node, "smb.conf", lambda: self.write_conf(s.node, self.smb_conf), outlives_boot=True)
-        self.write_conf(s.node, self.unfiltered_conf)
-        return undo
+        return self.use_conf(s.node, self.unfiltered_conf)
 
     def do_unfiltered_mount_stalled(self, s: Fault) -> Undo:
         """The same with an smb.conf of release 0.4, where fileid looks at all mounts"""
