@@ -288,15 +288,16 @@ class Faults:
                 pass    # later
 
     def all_up(self):
-        """Pacemaker that is told of its own node's fencing, because that came back sooner than the others
-        had heard, ends, with corosync, and stays down: who is in charge switches it off and on"""
+        """Reboots the nodes that stay down until an admin comes. Pacemaker ends, with corosync, if it is told of its
+        own node's fencing. And a new DC does not fence an idle node whose corosync died along with the old DC; that
+        node is left alone as long as cotdb waits for it."""
         for k in self.everybody():
             try:
-                is_down = self.run(k, "pgrep -x pacemakerd || pgrep -x corosync || echo none") == "none\n"
+                running = self.run(k, "pgrep -lx 'pacemakerd|corosync' || true")
             except NotNow:
                 continue        # later
-            if is_down:
-                self.log(f"node{k} runs no Pacemaker: reboot")
+            if not running or ("corosync" not in running and any(self.c.active(n) for n in self.everybody() if n != k)):
+                self.log(f"node{k} runs no corosync: reboot")
                 self.c.sandbox("reboot", f"node{k}")
 
     def all_online(self):
