@@ -293,10 +293,11 @@ class Faults:
         node is left alone as long as cotdb waits for it."""
         for k in self.everybody():
             try:
-                running = self.run(k, "pgrep -lx 'pacemakerd|corosync' || true")
+                running = set(self.run(k, "ps -eo comm=").split())
             except NotNow:
                 continue        # later
-            if not running or ("corosync" not in running and any(self.c.active(n) for n in self.everybody() if n != k)):
+            is_idle = not running & {SUPERVISOR, ENGINE, "smbd"} and any(map(self.c.active, self.everybody()))
+            if "corosync" not in running and ("pacemakerd" not in running or is_idle):
                 self.log(f"node{k} runs no corosync: reboot")
                 self.c.sandbox("reboot", f"node{k}")
 
