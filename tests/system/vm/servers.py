@@ -37,10 +37,11 @@ TOUR = {heading: [command for _, command in page.commands(text)]
 USER, PASSWORD = "alice", "secret"
 SAMBA_UNITS = ["smbd", "nmbd", "winbind", "ctdb"]
 SLOW = 600                          # seconds for what takes these machines one to three minutes
+START = 2 * SLOW                    # for all resources of a node, which can take six minutes
 ADDRESS = CLUSTER_NET + ".11"       # p_ip1 of the examples
 # What the pages leave to the reader. A resource agent needs seconds in these machines, and the example's monitors would
-# take all their time: so its intervals and time-outs are made ten times as long. So are those of the daemon for its own
-# work: making or reading the volatile databases can take more than ten seconds there.
+# take all their time: so its intervals and time-outs are made ten times as long. So are those of the fence agent, and
+# those of the daemon for its own work: making or reading the volatile databases can take more than ten seconds there.
 PATIENT = ("hang_timeout=100s peer_timeout=100s state_timeout=150s retire_timeout=30s revoke_timeout=100s "
            "drain_timeout=100s stop_timeout=50s")
 FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
@@ -50,8 +51,10 @@ FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
              "cotdb setup": f"PATIENT='{PATIENT}' PATH={server_disk.TOOLS}:$PATH cotdb setup --timeout={SLOW}",
              "cotdb check": f"cotdb check --timeout={SLOW // 2}",
              "cotdb verify": f"cotdb verify --timeout={SLOW // 4}",
-             "cotdb wait-serving": f"cotdb wait-serving --timeout={SLOW}",
+             "cotdb wait-serving": f"cotdb wait-serving --timeout={START}",
              "AGENT OPTIONS": "fence_sandbox 'pcmk_host_map=fs1:node1;fs2:node2;fs3:node3'",
+             "pcmk_delay_base=fs1:5s": "pcmk_delay_base=fs1:5s op monitor interval=600s timeout=200s "
+                                       "op start interval=0s timeout=200s",
              "editor ": f"sed -i -E -e 's/192[.]0[.]2[.]/{CLUSTER_NET}./g' "
                         f"-e 's/recovery_lock=/{PATIENT} &/' "
                         r"-e 's/( (interval|timeout)=[1-9][0-9]*)s/\10s/g' "}
@@ -106,6 +109,12 @@ class Servers(Lab):
                                  SYSTEM + [f"systemd.mask={u}.service" for u in self.unused],
                                  root="/dev/vdc", may_reboot=True)
 
+    def sh(self, k: int, command: str, timeout: float = SLOW) -> str:
+        return super().sh(k, command, timeout)
+
+    def settle(self, k: int = 1) -> None:
+        self.sh(k, "crm_resource --wait", START)
+
     def journal(self, k: int) -> str:
         """Of all boots, from the console: that costs the machine nothing, and it may be off."""
         return self.log(k, "console")
@@ -143,7 +152,7 @@ class Servers(Lab):
         self.sh(1, "crm_attribute -n load-threshold -v 0%")     # or Pacemaker does one thing at a time
 
     def checked(self, k: int) -> None:
-        output = self.sh(k, FILLED_IN["cotdb check"], SLOW)
+        output = self.sh(k, FILLED_IN["cotdb check"])
         expect(output.endswith("\n0 errors, 0 warnings\n") and re.findall(r"\[(\S+)\]\n", output) == ["fileid-source"],
                "cotdb check only remarks that the name /dev/vda may change: " + output)
 
@@ -182,7 +191,7 @@ class Servers(Lab):
         """These nodes do, or all; and so does the address that moves."""
         before = {k: len(self.clients[k].numbers()) for k in (0, *(numbers or self.clients))}
         self.wait(f"the clients of {' '.join(HOSTS[k - 1] if k else ADDRESS for k in before)} work",
-                  lambda: all(len(self.clients[k].numbers()) > n + 2 for k, n in before.items()), SLOW)
+                  lambda: all(len(self.clients[k].numbers()) > n + 2 for k, n in before.items()), START)
 
     def failures_listed(self, k: int) -> list[dict[str, str]]:
         return [f.attrib for f in ElementTree.fromstring(self.sh(k, "crm_mon -1 --output-as=xml")).iter("failure")]
