@@ -37,10 +37,10 @@ TOUR = {heading: [command for _, command in page.commands(text)]
 USER, PASSWORD = "alice", "secret"
 SAMBA_UNITS = ["smbd", "nmbd", "winbind", "ctdb"]
 SLOW = 600                          # seconds for what takes these machines one to three minutes
-START = 2 * SLOW                    # for all resources of a node, which can take six minutes
+START = 2 * SLOW                    # seconds for a node to start all its resources, which can take six minutes
 ADDRESS = CLUSTER_NET + ".11"       # p_ip1 of the examples
 # What the pages leave to the reader. A resource agent needs seconds in these machines, and the example's monitors would
-# take all their time: so its intervals and time-outs are made ten times as long. So are those of the fence agent, and
+# take all their time: so its intervals and time-outs are made ten times as long. So are those of fence_sandbox, and
 # those of the daemon for its own work: making or reading the volatile databases can take more than ten seconds there.
 PATIENT = ("hang_timeout=100s peer_timeout=100s state_timeout=150s retire_timeout=30s revoke_timeout=100s "
            "drain_timeout=100s stop_timeout=50s")
@@ -127,7 +127,7 @@ class Servers(Lab):
         for asks, lines in AT_TERMINAL.items():
             if asks in command:
                 command = shlex.join(["python3", "-ESB", server_disk.TOOLS + "/terminal.py", command, *lines])
-        return self.sh(k, f"exec 2>&1; cd /root; {answers}{command}", 2 * SLOW)
+        return self.sh(k, f"exec 2>&1; cd /root; {answers}{command}", 2 * START)
 
     def type_block(self, lines: list[str]) -> None:
         for host, command in page.commands("".join(f"    {line}\n" for line in lines)):
@@ -287,8 +287,8 @@ class WithPcs(Servers):
         (disable,), smb_conf, *_ = page.blocks(INSTALL["First configuration"])
         self.type(k, disable + " winbind")
         self.sh(k, "printf '%s\\n' " + shlex.join(smb_conf) + " >/etc/samba/smb.conf")
-        # One request of `pcs cluster setup` has systemd reload its units several times, for seconds each
-        self.sh(k, "echo default_request_timeout = 600 >>/usr/lib/python3/dist-packages/pcs/settings.py")
+        # One request of pcs can stop all resources of a node, and has systemd reload its units several times
+        self.sh(k, f"echo default_request_timeout = {START} >>/usr/lib/python3/dist-packages/pcs/settings.py")
 
     def configure(self) -> None:
         for block in page.blocks(INSTALL["First configuration"])[2:]:
