@@ -23,8 +23,6 @@
 #include "daemon/samba/share.h"
 #include "tools/common/run.h"
 
-#define SEARCH_MS 5000U
-
 struct search {
 	const struct smb_conf *conf;
 	const char *lock; /* its path in the CIB */
@@ -222,8 +220,8 @@ static int search_run(const void *search)
 	return rc != 0;
 }
 
-void check_lock_exposure(const struct cib *cib, const struct smb_conf *conf, uint32_t nodeid,
-			 struct cib_findings *f)
+void check_lock_exposure(const struct cib *cib, const struct smb_conf *conf,
+			 unsigned int timeout_ms, uint32_t nodeid, struct cib_findings *f)
 {
 	const struct cib_primitive *cotdb = cib_cotdb(cib);
 	const char *lock = cotdb != NULL ? cib_param(cotdb, "recovery_lock").text : NULL;
@@ -234,7 +232,7 @@ void check_lock_exposure(const struct cib *cib, const struct smb_conf *conf, uin
 	if (lock == NULL || !reclock_spec_is_file(lock) || conf->n_sections < 2)
 		return;
 	s.lock = strchr(lock, '/');
-	r = run_function(search_run, &s, SEARCH_MS);
+	r = run_function(search_run, &s, timeout_ms);
 	for (size_t at = 0; at + sizeof(found) <= r.len_bytes; at += sizeof(found)) {
 		memcpy(&found, r.output + at, sizeof(found));
 		cib_findings_add(f, CIB_RULE_LOCK_EXPOSED, nodeid, "in [%.60s] they may %s %s",

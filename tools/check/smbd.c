@@ -20,23 +20,15 @@
 #include "lib/status/field.h"
 #include "tools/common/run.h"
 
-#define SMBD	   "/usr/sbin/smbd"
-#define PROGRAM_MS 10000 /* testparm waits for the daemon if it reads the registry */
-#define STATUS_MS  1000
+#define SMBD	  "/usr/sbin/smbd"
+#define STATUS_MS 1000
 
-/* Returns a program's output, which the caller frees, or NULL if it fails. errors, unless NULL, gets a copy of its
- * standard error. */
-static char *output_of(const char *const *argv, char **errors)
-{
-	struct run r = run_function(run_exec, argv, PROGRAM_MS);
-
-	if (errors != NULL)
-		*errors = strdup(r.errors);
-	if (r.failure[0] == '\0')
-		return r.output;
-	free(r.output);
-	return NULL;
-}
+struct smbd_check {
+	const struct testparm_run *run; /* NULL except in the background check */
+	json *build;
+	bool reads_storage;
+	unsigned int timeout_ms; /* for each program of Samba */
+};
 
 static const char *param(const struct cib_primitive *p, const char *name, const char *dflt)
 {
@@ -46,11 +38,15 @@ static const char *param(const struct cib_primitive *p, const char *name, const 
 }
 
 /* What the program prints with that option; the caller's to free, or NULL */
-static char *program_ask(const char *program, const char *option)
+static char *program_ask(const char *program, const char *option, unsigned int timeout_ms)
 {
 	const char *const argv[] = { program, option, NULL };
+	struct run r = run_function(run_exec, argv, timeout_ms);
 
-	return output_of(argv, NULL);
+	if (r.failure[0] == '\0')
+		return r.output;
+	free(r.output);
+	return NULL;
 }
 
 /* Adds the rest of the line behind a word of the text, or "" */
@@ -63,7 +59,7 @@ static void value_add(json *build, const char *name, const char *text, const cha
 	json_object_object_add(build, name, json_object_new_string_len(at, (int)strcspn(at, "\n")));
 }
 
-static bool winbindd_is_broken(const struct cib_primitive *smbd)
+static bool winbindd_is_broken(const struct cib_primitive *smbd, unsigned int timeout_ms)
 {
 	char path[4096], *text;
 	bool is_broken;
@@ -71,14 +67,14 @@ static bool winbindd_is_broken(const struct cib_primitive *smbd)
 	if (!smbd_winbindd_path(param(smbd, "smbd", SMBD), path, sizeof(path)) ||
 	    !cib_is_true(param(smbd, "winbindd", NULL), false))
 		return false;
-	text = program_ask(path, "-V");
+	text = program_ask(path, "-V", timeout_ms);
 	is_broken = text == NULL;
 	free(text);
 	return is_broken;
 }
 
 /* Brings *build up to date with the installed files. Its stamp is taken before the version is asked for. */
-static void build_renew(const struct cib_primitive *smbd, json *build)
+static void build_renew(const struct cib_primitive *smbd, json *build, unsigned int timeout_ms)
 {
 	const char *program = param(smbd, "smbd", SMBD);
 	struct smbd_stamp stamp = smbd_stamp_of(program, field_text(build, "modules", ""));
@@ -88,19 +84,19 @@ static void build_renew(const struct cib_primitive *smbd, json *build)
 	if (strcmp(stamp.text, field_text(build, "stamp", "")) == 0 &&
 	    field(build, "error") == NULL)
 		return;
-	text = program_ask(program, "-b");
+	text = program_ask(program, "-b", timeout_ms);
 	value_add(build, "socket", text, "CTDB_SOCKET:");
 	if (text != NULL)
 		value_add(build, "modules", text, "MODULESDIR:");
 	free(text);
 	stamp = smbd_stamp_of(program, field_text(build, "modules", ""));
 	add_text(build, "stamp", stamp.text);
-	text = program_ask(program, "-V");
+	text = program_ask(program, "-V", timeout_ms);
 	value_add(build, "version", text, "Version");
 	free(text);
 	add_text(build, "error",
 		 field_text(build, "version", "")[0] == '\0' ? "its smbd cannot be run"
-		 : winbindd_is_broken(smbd)		     ? "its winbindd cannot be run"
+		 : winbindd_is_broken(smbd, timeout_ms)	     ? "its winbindd cannot be run"
 							     : NULL);
 }
 
@@ -191,30 +187,34 @@ static void check_restarted(const char *socket, const struct smb_conf *conf, uin
 	cotdb_close(h);
 }
 
-/* Returns whether the configuration was read. The caller frees *log in any case. */
-static bool conf_read(const char *path, struct smb_conf *conf, char **log)
+/* Returns whether the configuration was read, and adds a finding if not. The caller frees *log in any case. */
+static bool conf_read(const struct smbd_check *c, const char *path, struct smb_conf *conf,
+		      char **log, uint32_t nodeid, struct cib_findings *f)
 {
 	const char *const argv[] = SMB_TESTPARM(path);
-	char *text = output_of(argv, log);
+	struct run r = { .output = NULL };
 
-	return text != NULL && smb_conf_parse(text, conf) == 0 && *log != NULL;
+	if (c->run != NULL)
+		r.output = strdup(c->run->dump);
+	else
+		r = run_function(run_exec, argv, c->timeout_ms);
+	if (r.failure[0] != '\0') {
+		cib_findings_add(f, CIB_RULE_SMB_CONF_UNREAD, nodeid, "%s: %s", path, r.failure);
+		free(r.output);
+		return false;
+	}
+	*log = strdup(c->run != NULL ? c->run->log : r.errors);
+	if (r.output != NULL && smb_conf_parse(r.output, conf) == 0 && *log != NULL)
+		return true;
+	cib_findings_add(f, CIB_RULE_SMB_CONF_UNREAD, nodeid, "%s", path);
+	return false;
 }
 
-static bool conf_copy(const struct testparm_run *run, struct smb_conf *conf, char **log)
-{
-	char *text = strdup(run->dump);
-
-	*log = strdup(run->log);
-	return text != NULL && smb_conf_parse(text, conf) == 0 && *log != NULL;
-}
-
-/* run is NULL except in the background check */
 static void check_one(const struct cib *cib, const struct cib_primitive *smbd,
-		      const struct testparm_run *run, json *build, bool reads_storage,
-		      uint32_t nodeid, struct cib_findings *f)
+		      const struct smbd_check *c, uint32_t nodeid, struct cib_findings *f)
 {
 	const char *path = param(smbd, "config", SMB_CONF_PATH);
-	bool is_ours = strcmp(smbd->cls, "ocf") == 0;
+	bool is_ours = strcmp(smbd->cls, "ocf") == 0, is_background = c->run != NULL;
 	struct smb_conf conf = { .text = NULL };
 	char *log = NULL;
 	struct options o;
@@ -222,57 +222,62 @@ static void check_one(const struct cib *cib, const struct cib_primitive *smbd,
 	check_paths(cib, &o);
 	if (is_ours) {
 		check_smbd_addresses(cib, smbd, nodeid, f);
-		build_renew(smbd, build);
+		build_renew(smbd, c->build, c->timeout_ms);
 	}
-	if (run != NULL && strcmp(path, run->path) != 0)
+	if (is_background && strcmp(path, c->run->path) != 0)
 		return;
-	if (run != NULL ? !conf_copy(run, &conf, &log) : !conf_read(path, &conf, &log)) {
-		cib_findings_add(f, CIB_RULE_SMB_CONF_UNREAD, nodeid, "%s", path);
+	if (!conf_read(c, path, &conf, &log, nodeid, f))
 		goto out;
-	}
 	check_shares(&conf, MOUNTS_PATH, nodeid, f);
 	check_share_mounts(cib, smbd, &conf, MOUNTS_PATH, f);
-	if (reads_storage)
-		check_lock_exposure(cib, &conf, nodeid, f);
+	if (c->reads_storage)
+		check_lock_exposure(cib, &conf, c->timeout_ms / 2, nodeid, f);
 	check_multichannel(cib, &conf, log, nodeid, f);
 	check_handles_ignored(log, nodeid, f);
-	check_takeover(&conf, log, run != NULL, nodeid, f);
+	check_takeover(&conf, log, is_background, c->timeout_ms, nodeid, f);
 	check_restarted(o.text[OPTION_socket], &conf, nodeid, f);
 	if (!is_ours)
 		goto out;
-	check_socket(o.text[OPTION_socket], build, &conf, nodeid, f);
+	check_socket(o.text[OPTION_socket], c->build, &conf, nodeid, f);
 	if (!smb_conf_bool(&conf, 0, "allow unsafe cluster upgrade", false))
-		(run != NULL ? check_version_noted : check_version)(
-		    o.text[OPTION_socket], field_text(build, "version", ""), nodeid, f);
+		(is_background ? check_version_noted : check_version)(
+		    o.text[OPTION_socket], field_text(c->build, "version", ""), nodeid, f);
 out:
 	smb_conf_free(&conf);
 	free(log);
 }
 
 /* An arbitrator may have any smb.conf, or no Samba */
-static void check_each(const struct cib *cib, const struct testparm_run *run, json *build,
-		       bool reads_storage, uint32_t nodeid, struct cib_findings *f)
+static void check_each(const struct cib *cib, const struct smbd_check *c, uint32_t nodeid,
+		       struct cib_findings *f)
 {
 	const struct cib_node *own = cib_node_of(cib, nodeid);
 
-	json_object_object_del(build, "program"); /* smbd may no longer belong on this node */
+	json_object_object_del(c->build, "program"); /* smbd may no longer belong on this node */
 	for (size_t i = 0; i < cib->n_primitives; i++) {
 		if (cib_is_smbd(&cib->primitives[i]) &&
 		    (own == NULL || own->name == NULL || !cib_keeps_off(cib, i, own->name)))
-			check_one(cib, &cib->primitives[i], run, build, reads_storage, nodeid, f);
+			check_one(cib, &cib->primitives[i], c, nodeid, f);
 	}
 }
 
 void check_smbd_after(const struct cib *cib, const struct testparm_run *run, json *build,
 		      uint32_t nodeid, struct cib_findings *f)
 {
-	check_each(cib, run, build, false, nodeid, f);
+	const struct smbd_check c = { .run = run, .build = build, .timeout_ms = CHECK_SAMBA_MS };
+
+	check_each(cib, &c, nodeid, f);
 }
 
-void check_smbd(const struct cib *cib, bool reads_storage, uint32_t nodeid, struct cib_findings *f)
+void check_smbd(const struct cib *cib, bool reads_storage, unsigned int timeout_ms, uint32_t nodeid,
+		struct cib_findings *f)
 {
-	json *build = json_object_new_object();
+	const struct smbd_check c = {
+		.build = json_object_new_object(),
+		.reads_storage = reads_storage,
+		.timeout_ms = timeout_ms > CHECK_SAMBA_MS ? timeout_ms : CHECK_SAMBA_MS,
+	};
 
-	check_each(cib, NULL, build, reads_storage, nodeid, f);
-	json_object_put(build);
+	check_each(cib, &c, nodeid, f);
+	json_object_put(c.build);
 }

@@ -13,9 +13,13 @@ struct json_object;
 #define CLUSTERED_OPENS "ctdb:smbXsrv_open_global.tdb"
 #define MULTICHANNEL	"server multi channel support"
 
+#define CHECK_SAMBA_MS 10000U /* testparm waits for the daemon if it reads the registry */
+
 /* Adds findings about each resource of smbd, as it runs and is configured on this node. reads_storage: also those for
- * which the cluster filesystem has to answer. */
-void check_smbd(const struct cib *cib, bool reads_storage, uint32_t nodeid, struct cib_findings *f);
+ * which the cluster filesystem has to answer. Each program of Samba gets timeout_ms, but at least CHECK_SAMBA_MS, and
+ * the filesystem half of that. */
+void check_smbd(const struct cib *cib, bool reads_storage, unsigned int timeout_ms, uint32_t nodeid,
+		struct cib_findings *f);
 /* What testparm has printed for the file at `path`, and its log; dump is "" if it has failed, path if it has not
  * run */
 struct testparm_run {
@@ -46,14 +50,15 @@ void check_share_mounts(const struct cib *cib, const struct cib_primitive *smbd,
 			const struct smb_conf *conf, const char *mounts_path,
 			struct cib_findings *f);
 
-/* lock_exposure.c: the shares whose users can reach the recovery lock's file. Takes seconds if its filesystem hangs. */
-void check_lock_exposure(const struct cib *cib, const struct smb_conf *conf, uint32_t nodeid,
-			 struct cib_findings *f);
+/* lock_exposure.c: the shares whose users can reach the recovery lock's file. Its filesystem gets timeout_ms. */
+void check_lock_exposure(const struct cib *cib, const struct smb_conf *conf,
+			 unsigned int timeout_ms, uint32_t nodeid, struct cib_findings *f);
 
 /* takeover.c: what the registry grants, and the single server before it did not; log: testparm's, for conf. In the
- * background only write lists and "copy" are checked, and the old smb.conf is loaded only for a suspect share. */
+ * background only write lists and "copy" are checked, and the old smb.conf is loaded only for a suspect share.
+ * timeout_ms: for each run of testparm. */
 void check_takeover(const struct smb_conf *conf, const char *log, bool is_background,
-		    uint32_t nodeid, struct cib_findings *f);
+		    unsigned int timeout_ms, uint32_t nodeid, struct cib_findings *f);
 
 /* databases.c: the databases that smb.conf keeps out of the cluster */
 void check_databases(const struct smb_conf *conf, uint32_t nodeid, struct cib_findings *f);

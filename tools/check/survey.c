@@ -61,7 +61,7 @@ static void own_findings_print(const struct cib *cib, struct cib_corosync *coros
 		check_space(cib, corosync->own_nodeid, f);
 		check_systemd(cib, CHECK_SYSTEMD, corosync->own_nodeid, f);
 		line_print("findings", check_findings_json(f, corosync));
-		check_smbd(cib, false, corosync->own_nodeid, f);
+		check_smbd(cib, false, CHECK_SAMBA_MS, corosync->own_nodeid, f);
 		line_print("findings", check_findings_json(f, corosync));
 	}
 }

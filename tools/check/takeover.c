@@ -18,12 +18,12 @@
 #include "tools/smb_conf/obstacles.h"
 
 #define REVIEWED "cotdb:reviewed"
-#define LOAD_MS	 5000U
 
 struct review {
 	const struct smb_conf *now;
 	struct samba_config
 	    old; /* without sections: it is not that of the server, or is not loaded */
+	unsigned int timeout_ms;
 	uint32_t nodeid;
 	struct cib_findings *f;
 };
@@ -33,6 +33,16 @@ static bool is_reviewed(const struct smb_conf *now, size_t section)
 {
 	return smb_section_text(&now->sections[section], REVIEWED) != NULL &&
 	       smb_conf_bool(now, section, REVIEWED, false);
+}
+
+/* Returns whether the old smb.conf was read, and adds a finding if not */
+static bool old_conf_read(const struct review *r, enum samba_detail detail, struct samba_config *c)
+{
+	if (samba_load(c, SMB_CONF_BEFORE, detail, r->timeout_ms))
+		return true;
+	cib_findings_add(r->f, CIB_RULE_SMB_CONF_UNREAD, r->nodeid, "%s: %s", SMB_CONF_BEFORE,
+			 c->failure);
+	return false;
 }
 
 /* ---- "copy" ---- */
@@ -130,8 +140,8 @@ static void unprinted_check(const struct review *r)
 {
 	struct samba_config changed = { .log = NULL }, printed;
 
-	if (samba_load(&printed, SMB_CONF_BEFORE, SAMBA_PRINTED, LOAD_MS) &&
-	    samba_load(&changed, SMB_CONF_BEFORE, SAMBA_CHANGED, LOAD_MS)) {
+	if (old_conf_read(r, SAMBA_PRINTED, &printed) &&
+	    old_conf_read(r, SAMBA_CHANGED, &changed)) {
 		for (size_t i = 0; i < changed.conf.sections[0].n; i++) {
 			const struct smb_setting *s = &changed.conf.sections[0].settings[i];
 
@@ -141,8 +151,6 @@ static void unprinted_check(const struct review *r)
 			    strcmp(s->name, "read only") != 0)
 				unprinted_add(r, s);
 		}
-	} else {
-		cib_findings_add(r->f, CIB_RULE_SMB_CONF_UNREAD, r->nodeid, SMB_CONF_BEFORE);
 	}
 	samba_config_free(&changed);
 	samba_config_free(&printed);
@@ -168,8 +176,7 @@ static void veto_check(const struct review *r, size_t section)
 /* setup refuses a node with shares, unless it takes them over */
 static void old_load(struct review *r)
 {
-	if (!samba_load(&r->old, SMB_CONF_BEFORE, SAMBA_ALL, LOAD_MS))
-		cib_findings_add(r->f, CIB_RULE_SMB_CONF_UNREAD, r->nodeid, SMB_CONF_BEFORE);
+	(void)old_conf_read(r, SAMBA_ALL, &r->old);
 	for (size_t i = 1; i < r->old.conf.n_sections; i++)
 		if (samba_section_obstacle(&r->old.conf, i) == NULL)
 			return;
@@ -177,9 +184,9 @@ static void old_load(struct review *r)
 }
 
 void check_takeover(const struct smb_conf *conf, const char *log, bool is_background,
-		    uint32_t nodeid, struct cib_findings *f)
+		    unsigned int timeout_ms, uint32_t nodeid, struct cib_findings *f)
 {
-	struct review r = { .now = conf, .nodeid = nodeid, .f = f };
+	struct review r = { .now = conf, .timeout_ms = timeout_ms, .nodeid = nodeid, .f = f };
 	bool has_suspect = false;
 
 	copies_check(&r, log);

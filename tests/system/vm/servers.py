@@ -49,7 +49,7 @@ FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
              "mount.cifs": f"PASSWD={PASSWORD} mount.cifs",
              "projects": smbd.SHARE,
              "cotdb setup": f"PATIENT='{PATIENT}' PATH={server_disk.TOOLS}:$PATH cotdb setup --timeout={SLOW}",
-             "cotdb check": f"cotdb check --timeout={SLOW // 2}",
+             "cotdb check": f"cotdb check --timeout={SLOW}",
              "cotdb verify": f"cotdb verify --timeout={SLOW // 4}",
              "cotdb wait-serving": f"cotdb wait-serving --timeout={START}",
              "AGENT OPTIONS": "fence_sandbox 'pcmk_host_map=fs1:node1;fs2:node2;fs3:node3'",
@@ -152,7 +152,7 @@ class Servers(Lab):
         self.sh(1, "crm_attribute -n load-threshold -v 0%")     # or Pacemaker does one thing at a time
 
     def checked(self, k: int) -> None:
-        output = self.sh(k, FILLED_IN["cotdb check"])
+        output = self.sh(k, FILLED_IN["cotdb check"], 2 * SLOW)
         expect(output.endswith("\n0 errors, 0 warnings\n") and re.findall(r"\[(\S+)\]\n", output) == ["fileid-source"],
                "cotdb check only remarks that the name /dev/vda may change: " + output)
 

@@ -61,9 +61,10 @@ void check_systemd(const struct cib *cib, const char *directory, uint32_t nodeid
 	(void)cib, (void)directory, (void)nodeid, (void)f;
 }
 
-void check_smbd(const struct cib *cib, bool reads_storage, uint32_t nodeid, struct cib_findings *f)
+void check_smbd(const struct cib *cib, bool reads_storage, unsigned int timeout_ms, uint32_t nodeid,
+		struct cib_findings *f)
 {
-	(void)reads_storage;
+	(void)reads_storage, (void)timeout_ms;
 	(void)cib, (void)nodeid, (void)f;
 }
 
