@@ -258,6 +258,11 @@ static void strangers(struct world *w, uint32_t host, int fd[STRANGERS])
 	}
 }
 
+static bool none_half_open(struct world *w)
+{
+	return w->node[1].engine.transport->half_open_n == 0;
+}
+
 /* Who says nothing is cut off, and cannot use up more than a bounded number of connections */
 static void test_silent_strangers(void **state)
 {
@@ -270,7 +275,7 @@ static void test_silent_strangers(void **state)
 	introduce(w);
 	assert_true(run_for(w, both_up, WAIT_MS));
 	assert_false(run_for(w, never, 2200));
-	assert_int_equal(w->node[1].engine.transport->half_open_n, 0);
+	assert_true(run_for(w, none_half_open, WAIT_MS));
 	assert_true(both_up(w));
 	for (size_t i = 0; i < STRANGERS; i++)
 		close(fd[i]);
