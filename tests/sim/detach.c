@@ -102,9 +102,12 @@ void vdetach_closed(struct vengine *e)
 		sim_fail(s, "detach", "node %u closes %s while a client uses it", e->node->pnn,
 			 SIM_DETACHED);
 	memset(e->seen[s->dbs], 0, sizeof(e->seen[s->dbs]));
-	memset(s->written[s->dbs], 0, sizeof(s->written[s->dbs]));
-	for (uint32_t k = 0; k < s->keys; k++)
-		s->epoch[s->dbs][k]++;
+	/* A fenced node that runs on may detach late, when the other nodes have attached the database again */
+	if (!e->is_taken_over) {
+		memset(s->written[s->dbs], 0, sizeof(s->written[s->dbs]));
+		for (uint32_t k = 0; k < s->keys; k++)
+			s->epoch[s->dbs][k]++;
+	}
 	s->detached++;
 	s->restarts++;
 	if (vdetach_chance(s, 50))

@@ -29,18 +29,21 @@ void vwipe_done(struct sim *s, struct vengine *e, uint32_t db)
 {
 	sim_trace(s, "node %u: db %u is wiped", e->node->pnn, db);
 	s->wiped++;
-	for (uint32_t k = 0; k < s->keys; k++) {
+	memset(e->seen[db], 0, sizeof(e->seen[db]));
+	for (uint32_t k = 0; k < s->keys; k++)
 		vtraverse_moved(s, db, k);
+	/* A fenced node that runs on may wipe late, when the other nodes have written new records */
+	if (e->is_taken_over)
+		return;
+	for (uint32_t k = 0; k < s->keys; k++)
 		for (uint32_t i = 0; i < SIM_WRITERS; i++)
 			if (s->written[db][k][i] > s->wiped_writes[db][k][i])
 				s->wiped_writes[db][k][i] = s->written[db][k][i];
-	}
 	/* what of it is gone is no loss */
 	memset(s->written[db], 0, sizeof(s->written[db]));
 	memset(s->emptied[db], 0, sizeof(s->emptied[db]));
 	memset(s->deleted[db], 0, sizeof(s->deleted[db]));
 	memset(s->given_n[db], 0, sizeof(s->given_n[db]));
-	memset(e->seen[db], 0, sizeof(e->seen[db]));
 	for (struct vengine *v = s->engines; v != NULL; v = v->next) {
 		memset(v->pushed[db], 0, sizeof(v->pushed[db]));
 		memset(v->awaited[db], 0, sizeof(v->awaited[db]));
