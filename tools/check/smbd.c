@@ -199,7 +199,8 @@ static bool conf_read(const struct smbd_check *c, const char *path, struct smb_c
 	else
 		r = run_function(run_exec, argv, c->timeout_ms);
 	if (r.failure[0] != '\0') {
-		cib_findings_add(f, CIB_RULE_SMB_CONF_UNREAD, nodeid, "%s: %s", path, r.failure);
+		cib_findings_add(f, CIB_RULE_SMB_CONF_UNREAD, nodeid, "%s: testparm: %s", path,
+				 r.failure);
 		free(r.output);
 		return false;
 	}

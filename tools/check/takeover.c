@@ -35,13 +35,13 @@ static bool is_reviewed(const struct smb_conf *now, size_t section)
 	       smb_conf_bool(now, section, REVIEWED, false);
 }
 
-/* Returns whether the old smb.conf was read, and adds a finding if not */
+/* Returns whether the old smb.conf was read, and adds a finding if not. The finding omits c->failure, which may quote a
+ * setting with a secret. */
 static bool old_conf_read(const struct review *r, enum samba_detail detail, struct samba_config *c)
 {
 	if (samba_load(c, SMB_CONF_BEFORE, detail, r->timeout_ms))
 		return true;
-	cib_findings_add(r->f, CIB_RULE_SMB_CONF_UNREAD, r->nodeid, "%s: %s", SMB_CONF_BEFORE,
-			 c->failure);
+	cib_findings_add(r->f, CIB_RULE_SMB_CONF_UNREAD, r->nodeid, SMB_CONF_BEFORE);
 	return false;
 }
 
