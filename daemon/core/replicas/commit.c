@@ -184,6 +184,16 @@ static bool commit_is_outdated(const struct core *c, const struct commit *m)
 	       (r->is_behind || r->content.seq != m->replaced_seq);
 }
 
+/* Whether its client has read a commit that was never acknowledged, and that a transfer has dropped since. As with an
+ * overtaken commit, the engine disconnects Samba instead of passing on the refusal (commit_cause()). */
+static bool commit_has_lost_base(const struct core *c, const struct commit *m)
+{
+	const struct replica *r = commit_replica(c, m);
+
+	return m->aim.state == COMMIT_STORES && !m->is_whole && !commit_is_blocked(c, m) &&
+	       m->seq - 1 > r->content.seq && m->seq - 1 <= r->dropped_seq;
+}
+
 /* Begins it if the view allows; it may wait for that */
 void commit_begin(struct core *c, struct commit *m)
 {
@@ -191,6 +201,11 @@ void commit_begin(struct core *c, struct commit *m)
 		return;
 	if (commit_is_outdated(c, m)) {
 		commit_end(c, m, COMMIT_REFUSED, overtaken);
+		return;
+	}
+	if (commit_has_lost_base(c, m)) {
+		commit_end(c, m, COMMIT_REFUSED,
+			   "the database was replaced by another node's version meanwhile");
 		return;
 	}
 	if (m->aim.state == COMMIT_SETTLES && commit_replica(c, m)->is_lost) {

@@ -33,6 +33,7 @@ struct replica {
 	struct core_content coming; /* what source has, or what is being applied leads to */
 	struct core_history past, coming_past; /* of the two */
 	uint64_t cookie;
+	uint64_t dropped_seq; /* the highest sequence number that a transfer has replaced */
 	/* The source has other records under the same version. If outvoted, this replica counts as damaged. */
 	bool differs, is_outvoted;
 	/* The floor while it is not served, as older releases need it in HISTORY; all 0 otherwise */

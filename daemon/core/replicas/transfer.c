@@ -129,6 +129,8 @@ void core_transfer_written(struct core *c, uint32_t db_id, uint64_t cookie, int 
 		return;
 	}
 	r->is_writing = false;
+	if (r->content.seq > r->dropped_seq)
+		r->dropped_seq = r->content.seq;
 	r->content = r->coming;
 	r->past = r->coming_past;
 	core_log(c, CORE_LOG_NOTICE, "database fetched from another node | db=%s version=%u.%llu",

@@ -492,6 +492,36 @@ static void test_receives(void **state)
 	core_free(c);
 }
 
+/* Only this node has commit 31, which was never acknowledged. A client has read it, and then a transfer drops it. */
+static void test_base_is_dropped(void **state)
+{
+	struct world w;
+	struct core *c = with_persistent(&w, node_with_peer(&w));
+	struct replica *r = db_get(c, p_id())->replica;
+
+	(void)state;
+	peer_seq = 0;
+	r->content = (struct core_content){ .generation = 8, .tag = 1, .seq = 31 };
+	r->is_behind = true; /* as if the view had chosen the peer's replica */
+	r->source = pnn_of(1);
+	r->coming = tagged;
+	r->cookie = 5;
+	commit(c, 1, 32);
+	assert_int_equal(w.committed, 0);
+	assert_int_equal(input(c, PACKET_PART, 5, "", 0, 2), CORE_TAKEN);
+	core_transfer_written(c, p_id(), 5, 0);
+	tick_later(&w, 50);
+	assert_int_equal(w.committed, 1);
+	assert_int_equal(w.status, COMMIT_REFUSED);
+	commit(c, 2, 32); /* one that arrives after the transfer */
+	assert_int_equal(w.committed, 2);
+	assert_int_equal(w.status, COMMIT_REFUSED);
+	assert_int_equal(w.checking, 0);
+	commit(c, 2, 31);
+	assert_int_not_equal(w.checking, 0);
+	core_free(c);
+}
+
 static void test_nobody_has_it(void **state)
 {
 	struct world w;
@@ -578,6 +608,7 @@ int main(void)
 		cmocka_unit_test(test_view_changes),
 		cmocka_unit_test(test_sends),
 		cmocka_unit_test(test_receives),
+		cmocka_unit_test(test_base_is_dropped),
 		cmocka_unit_test(test_nobody_has_it),
 		cmocka_unit_test(test_nobody_has_it_any_more),
 	};
