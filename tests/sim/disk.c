@@ -98,7 +98,8 @@ void check_awaited(struct sim *s, const struct vengine *e)
 /* ---- what becomes of a disk -------------------------------------------------------------------
  */
 
-/* The floor that a cold start would go by */
+/* The floor that a cold start would go by. The witness may still have one that was given up: a node's table or a late
+ * write then removes it, and the commits since are among those that the witness lacks. */
 static uint32_t durable_floor(const struct sim *s)
 {
 	uint32_t floor = version_of_floor(s, &s->witness);
@@ -106,6 +107,8 @@ static uint32_t durable_floor(const struct sim *s)
 	for (uint32_t i = 0; i < s->n && s->witness.len == 0; i++)
 		if (version_of_floor(s, &s->node[i].pdisk.floors) > floor)
 			floor = version_of_floor(s, &s->node[i].pdisk.floors);
+	if (s->witness.len > 0 && content_is_same(&s->version[floor].name, &s->given_up))
+		return 0;
 	return s->version[floor].name.seq != 0 ? floor : 0;
 }
 

@@ -226,6 +226,7 @@ static void vwitness_on_late(struct sim *s, void *object, void *data, uint64_t f
 	if (file != s->witness_file || t->number != s->witness.number + 1 || !vwitness_takes(s, t))
 		return;
 	s->witness = *t;
+	s->late_write_noticed_us = s->now_us + 5000000;
 	for (uint32_t i = 0; i < s->n; i++)
 		if (s->node[i].engine != NULL)
 			s->node[i].engine->is_overtaken = true;
@@ -250,6 +251,10 @@ void vwitness_abandon(struct sim *s, const struct vengine *e)
 
 void vloss_accepted(struct sim *s, const struct vengine *e, bool is_start)
 {
+	const struct core_floor *f = core_floor(e->core, 0);
+
+	if (f != NULL && vreplica_is_lost(e))
+		s->given_up = f->floor.version;
 	if (!s->accepts_losses && !s->has_overruled)
 		sim_fail(s, "I9 (admin)", "node %u accepts a loss by itself", e->node->pnn);
 	s->told_n = 0;

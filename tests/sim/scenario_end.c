@@ -250,6 +250,17 @@ static bool sim_becomes_whole(struct sim *s)
 	return true;
 }
 
+/* A late write to the witness makes the leader leave once (doc/design/floors.md, "Remaining gaps"). That has to be over
+ * before the checks that need every node to stay. */
+static void sim_end_late_writes(struct sim *s)
+{
+	s->witness_file++;
+	if (s->has_failed || s->now_us >= s->late_write_noticed_us)
+		return;
+	sim_run_until(s, s->late_write_noticed_us, sim_is_never);
+	(void)sim_becomes_whole(s);
+}
+
 void sim_finish(struct sim *s)
 {
 	uint64_t limit_us = (uint64_t)SIM_QUIET_TIMEOUTS * s->timeout_ms * 1000;
@@ -265,6 +276,7 @@ void sim_finish(struct sim *s)
 	if (!sim_becomes_whole(s))
 		return;
 	sim_outlast_rest(s);
+	sim_end_late_writes(s);
 	if (s->has_failed)
 		return;
 	/* The admin of floors.c looks only now and then */

@@ -52,6 +52,8 @@ bool version_descends(const struct sim *s, uint32_t v, uint32_t ancestor)
 void version_floor_written(struct sim *s, const struct vtable *table)
 {
 	s->first_counting = version_of_floor(s, table);
+	if (!content_is_same(&s->version[s->first_counting].name, &s->given_up))
+		s->given_up = (struct core_content){ 0 };
 }
 
 /* Floors that were overtaken can come back where nodes go by different tables */
