@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* choose.h: what choose.c and choose_older.c share */
+/* choose.h: the versions of a database that members have reported */
 #ifndef COTDB_CORE_CHOOSE_H
 #define COTDB_CORE_CHOOSE_H
 

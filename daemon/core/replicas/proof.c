@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include "choose.h"
 #include "floor.h"
 
 static const struct floor_table no_floors;
@@ -31,8 +32,8 @@ struct survey {
 	bool is_witness_proof; /* it is good, and has no rival */
 };
 
-/* A replica from a later generation than its node's table was written by an older release, after a downgrade. Unless
- * the node does not know that generation at all: then the replica was copied there. */
+/* A replica from a later generation than its node's table may have been written by an older release, after a downgrade.
+ * A full state_dir looks the same. If the node does not know that generation at all, the replica was copied there. */
 static uint32_t member_downgraded(const struct member *m)
 {
 	uint32_t newest = 0;
@@ -58,15 +59,15 @@ static bool witness_has_rival(const struct core *c)
 	return false;
 }
 
-static struct survey survey_of(const struct core *c)
+/* Tables and a witness from before the generation least_table do not count */
+static struct survey survey_since(const struct core *c, uint32_t least_table)
 {
 	const struct floor_table *witness = c->floors->witness;
-	struct survey s = { .newest = &no_floors };
+	struct survey s = { .newest = &no_floors, .least_table = least_table };
 
 	for (size_t i = 0; i < c->view->n; i++) {
 		const struct floor_table *t = member_floors(&c->view->member[i]);
 
-		s.least_table = higher(s.least_table, member_downgraded(&c->view->member[i]));
 		s.least_witness = higher(s.least_witness, t->least_witness);
 		s.has_witness |= t->has_witness;
 		if (t->generation > s.newest->generation)
@@ -79,6 +80,15 @@ static struct survey survey_of(const struct core *c)
 	s.is_witness_proof = s.is_witness_good && !witness_has_rival(c);
 	s.has_witness |= witness != NULL && witness->generation != 0;
 	return s;
+}
+
+static struct survey survey_of(const struct core *c)
+{
+	uint32_t least_table = 0;
+
+	for (size_t i = 0; i < c->view->n; i++)
+		least_table = higher(least_table, member_downgraded(&c->view->member[i]));
+	return survey_since(c, least_table);
 }
 
 /* ---- who is missing ---- */
@@ -325,17 +335,16 @@ static void witness_complete(const struct core *c, struct floor_table *witness,
 	}
 }
 
-struct floor_table *proof_floors(struct core *c, bool *counts_kept_out)
+static struct floor_table *floors_gather(const struct core *c, const struct survey *s)
 {
-	const struct survey s = survey_of(c);
-	const bool is_cold = plan_newest(c) == 0, is_witnessed = is_cold && s.is_witness_good;
+	const bool is_cold = plan_newest(c) == 0, is_witnessed = is_cold && s->is_witness_good;
 	size_t capacity = is_witnessed ? c->floors->witness->n : 0;
 	struct floor_table *t;
 
 	for (size_t i = 0; i < c->view->n; i++)
 		capacity += member_floors(&c->view->member[i])->n;
 	t = floor_table_new(capacity);
-	tables_merge(c, &s, t);
+	tables_merge(c, s, t);
 	if (is_witnessed) {
 		struct floor_table *later = t;
 
@@ -345,9 +354,48 @@ struct floor_table *proof_floors(struct core *c, bool *counts_kept_out)
 		if (plan_speaks(c, PROTOCOL_UPKEEP))
 			witness_complete(c, t, later);
 		free(later);
-	} else if (is_cold && s.has_witness && plan_speaks(c, PROTOCOL_UPKEEP)) {
+	} else if (is_cold && s->has_witness && plan_speaks(c, PROTOCOL_UPKEEP)) {
 		tables_reconcile(c, t);
 	}
+	return t;
+}
+
+/* Whether a downgraded node's replica cannot show that it covers the floor, because its history begins later */
+static bool floor_predates_history(const struct core *c, const struct core_floor *f)
+{
+	const uint32_t generation = f->floor.version.generation;
+
+	for (size_t i = 0; i < c->view->n; i++) {
+		const struct candidate x = candidate_of(&c->view->member[i], f->db_id, 0);
+
+		if (x.content.generation > generation && member_downgraded(x.source) != 0 &&
+		    (x.past->n == 0 || x.past->epoch[0].generation > generation))
+			return true;
+	}
+	return false;
+}
+
+/* All tables and the witness are older than some replica. Their floors may be too low, but still hold. */
+static struct floor_table *floors_gather_outdated(const struct core *c)
+{
+	const struct survey s = survey_since(c, 0);
+	struct floor_table *t = floors_gather(c, &s);
+
+	for (size_t i = 0; i < t->n; i++)
+		if (floor_predates_history(c, &t->db[i]))
+			t->db[i].floor = (struct core_held){ 0 };
+	return t;
+}
+
+struct floor_table *proof_floors(struct core *c, bool *counts_kept_out)
+{
+	const struct survey s = survey_of(c);
+	const bool is_cold = plan_newest(c) == 0, is_witnessed = is_cold && s.is_witness_good;
+	const bool is_outdated = is_cold && !is_witnessed && s.newest->generation < s.least_table;
+	struct floor_table *t = is_outdated && plan_speaks(c, PROTOCOL_UPKEEP)
+				    ? floors_gather_outdated(c)
+				    : floors_gather(c, &s);
+
 	/* A leader of an older release has not read the witness, and it still has to be cleared */
 	if (is_cold && c->floors->witness == NULL)
 		t->has_witness = s.has_witness && !plan_speaks(c, PROTOCOL_FLOOR);

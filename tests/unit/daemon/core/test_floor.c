@@ -673,29 +673,69 @@ static void test_floor_is_never_above_the_replica(void **state)
 	core_free(c);
 }
 
-static void test_loss_of_one_database_of_two(void **state)
+/* q.tdb has the same floor as p.tdb */
+static struct writer table_of_two_databases(void)
 {
 	struct floor_table *one = floor_table_decode(stored), *two = floor_table_new(2);
 	struct writer table;
-	struct world w;
-	struct core *c;
 
-	(void)state;
 	*two = *one;
 	two->n = 2;
 	two->db[0] = two->db[1] = one->db[0];
 	two->db[1].name[0] = 'q';
 	table = floor_table_encode(two);
-	c = started(&w, NULL, slice_of(table.p, table.len));
+	free(two);
+	free(one);
+	return table;
+}
+
+static void test_loss_of_one_database_of_two(void **state)
+{
+	struct writer table = table_of_two_databases();
+	struct world w;
+	struct core *c = started(&w, NULL, slice_of(table.p, table.len));
+
+	(void)state;
 	plan_in(&w, 1);
 	loss_deliver(c, 0, P_ID);
 	assert_int_equal(core_accept_loss(c, P_ID), -ENOENT);
 	assert_int_equal(floor_find(c->floors->table, jenkins_db_id("q.tdb"))->floor.version.seq,
 			 5);
 	free(table.p);
-	free(two);
-	free(one);
 	core_free(c);
+}
+
+/* p.tdb is from after the witness and the node's table. Its history begins with that epoch, if there is one. */
+static void assert_floors_after_downgrade(struct core_epoch first, bool is_served)
+{
+	const struct core_content later = { .generation = 9, .tag = 2, .seq = 6 };
+	struct core_history past = { .epoch = { first }, .n = first.generation != 0 };
+	struct writer table = table_of_two_databases();
+	struct world w;
+	struct core *c = started(&w, &later, slice_of(table.p, table.len));
+	struct floor_table *t;
+	bool counts_kept_out;
+
+	view_member(c, pnn_of(0))->is_planned = true;
+	view_member(c, pnn_of(0))->dbs[0].past = &past;
+	t = proof_floors(c, &counts_kept_out);
+	assert_int_equal(t->n, 2);
+	assert_int_equal(member_covers(c, view_member(c, pnn_of(0)), db_get(c, P_ID),
+				       &floor_find(t, P_ID)->floor.version),
+			 is_served);
+	assert_int_equal(floor_find(t, jenkins_db_id("q.tdb"))->floor.version.seq, 5);
+	free(t);
+	free(table.p);
+	core_free(c);
+}
+
+static void test_floors_outlast_a_downgrade(void **state)
+{
+	(void)state;
+	assert_floors_after_downgrade((struct core_epoch){ 0 }, true);	      /* release 0.1 */
+	assert_floors_after_downgrade((struct core_epoch){ 8, 2, 5 }, true);  /* a short history */
+	assert_floors_after_downgrade((struct core_epoch){ 7, 9, 5 }, true);  /* from the floor */
+	assert_floors_after_downgrade((struct core_epoch){ 7, 4, 5 }, false); /* another cluster */
 }
 
 int main(void)
@@ -726,6 +766,7 @@ int main(void)
 		cmocka_unit_test(test_first_witness_is_announced),
 		cmocka_unit_test(test_floor_is_never_above_the_replica),
 		cmocka_unit_test(test_loss_of_one_database_of_two),
+		cmocka_unit_test(test_floors_outlast_a_downgrade),
 	};
 
 	return cmocka_run_group_tests_name("floor", tests, NULL, NULL);
