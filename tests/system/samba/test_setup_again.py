@@ -209,8 +209,15 @@ def test_what_is_the_admins_stays(cluster):
 
 
 @pytest.mark.seconds(900)
+def smbd_unit_inactive(c, k):
+    """The sandbox's systemctl takes any smbd for an active unit, even the `smbd -b` that cotdb-check runs"""
+    c.sh(k, """set -e; sed '1a [ "$*" != "is-active smbd" ] || { echo inactive; exit 3; }' /usr/bin/systemctl >/run/ctl
+        chmod +x /run/ctl; mount --bind /run/ctl /usr/bin/systemctl""")
+
+
 def test_a_node_is_replaced(cluster):
     c = begin(cluster, 2)
+    smbd_unit_inactive(c, 2)
     prepare_by_hand(c)
     answer(c, 1, SETUP + " --yes")
     user_add(c)
