@@ -208,13 +208,13 @@ def test_what_is_the_admins_stays(cluster):
     assert c.sh(1, others) == where and not re.search("cotdb|samba|vip", state(c)[0]) and not places(c)
 
 
-@pytest.mark.seconds(900)
 def smbd_unit_inactive(c, k):
     """The sandbox's systemctl takes any smbd for an active unit, even the `smbd -b` that cotdb-check runs"""
     c.sh(k, """set -e; sed '1a [ "$*" != "is-active smbd" ] || { echo inactive; exit 3; }' /usr/bin/systemctl >/run/ctl
         chmod +x /run/ctl; mount --bind /run/ctl /usr/bin/systemctl""")
 
 
+@pytest.mark.seconds(900)
 def test_a_node_is_replaced(cluster):
     c = begin(cluster, 2)
     smbd_unit_inactive(c, 2)
