@@ -6,6 +6,7 @@ import pathlib
 
 import pytest
 
+from harness import say
 from setting_up import begin
 
 
@@ -14,7 +15,10 @@ def seeds_try(cluster, seeds):
     c = begin(cluster, 1)
     for name in "same_access.py", "smb_confs.py":
         c.shared_file(name).write_text(pathlib.Path(__file__).with_name(name).read_text())
-    results = [json.loads(c.sh(1, f"python3 -B /clusterfs/same_access.py {seed}", 280)) for seed in seeds]
+    results = []
+    for seed in seeds:
+        say(f"seed {seed}")
+        results.append(json.loads(c.sh(1, f"python3 -B /clusterfs/same_access.py {seed}", 280)))
     taken = [result for result in results if "refused" not in result]
     wrong = [result for result in results if result.get("differences") or not result.get("is_named", True)]
     granted, denied = (sum(result[key] for result in taken) for key in ("granted", "denied"))
