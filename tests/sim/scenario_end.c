@@ -251,7 +251,7 @@ static bool sim_becomes_whole(struct sim *s)
 }
 
 /* A late write to the witness makes the leader leave once (doc/design/floors.md, "Remaining gaps"). That has to be over
- * before the checks that need every node to stay. */
+ * before the checks that need every node to stay. Writes that are still pending never arrive. */
 static void sim_end_late_writes(struct sim *s)
 {
 	s->witness_file++;

@@ -206,6 +206,18 @@ void sim_stop_daemons(struct sim *s, uint32_t nodes)
 		sim_fail(s, "liveness", "daemons do not stop");
 }
 
+/* The others serve without the node that has a lock file of its own, or have a reason to wait for it. Each restart of
+ * that node can turn the wait into service. */
+static bool sim_odd_is_out(struct sim *s)
+{
+	const char *why = "";
+	uint32_t odd = 0;
+
+	for (uint32_t i = 0; i < s->n; i++)
+		odd |= (uint32_t)s->node[i].is_local_lock << i;
+	return check_is_whole_but(s, odd, &why) || vfloors_await_kept_out(s);
+}
+
 /* All daemons are stopped, the shared filesystem is not mounted on one node, and all start again:
  * that one is kept out, though it may start first and lead. It may stay if it has committed
  * something alone. */
@@ -230,8 +242,8 @@ static void sim_start_with_odd(struct sim *s)
 				 odd->pnn);
 		s->is_lock_alien = false;
 	}
-	if (!sim_goes_on_without(s, odd->pnn, limit_us, &why) &&
-	    !sim_run_until(s, s->now_us + limit_us / 6, vfloors_await_kept_out) &&
+	if (!sim_goes_on_without(s, odd->pnn, limit_us - limit_us / 6, &why) &&
+	    !sim_run_until(s, s->now_us + limit_us / 6, sim_odd_is_out) &&
 	    (s->next_commit == commits || odd->engine == NULL ||
 	     odd->engine->first_generation == 0))
 		sim_fail(s, "odd leader",
