@@ -239,6 +239,9 @@ void vwitness_abandon(struct sim *s, const struct vengine *e)
 	if (e->node->is_local_lock || e->was_lock_local || e->node->is_off_storage ||
 	    s->witness_kind == VWITNESS_UNSUPPORTED)
 		return;
+	/* Only a system call outlives the helper, and table_write() makes none that skips a number */
+	if (e->replica.witnessing.number > s->witness.number + 1)
+		return;
 	t = malloc(sizeof(*t));
 	if (t == NULL)
 		abort();
