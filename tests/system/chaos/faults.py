@@ -290,16 +290,18 @@ class Faults:
     def all_up(self):
         """Reboots the nodes that stay down until an admin comes. Pacemaker ends, with corosync, if it is told of its
         own node's fencing. And a new DC does not fence an idle node whose corosync died along with the old DC; that
-        node is left alone as long as cotdb waits for it. Where corosync has died on a majority, no node has the quorum
-        to fence."""
+        node is left alone as long as cotdb waits for it. Where corosync has died on half of the nodes, the others lack
+        the quorum to fence."""
         programs = {}
         for k in self.everybody():
             with contextlib.suppress(NotNow):       # later
                 programs[k] = set(self.run(k, "ps -eo comm=").split())
-        is_majority = 2 * sum("corosync" not in running for running in programs.values()) > self.c.n
+        dead = sum("corosync" not in running for running in programs.values())
+        lacks_quorum = dead >= max(2, self.c.n / 2)     # with two_node, one node is enough
         for k, running in programs.items():
-            is_idle = not running & {SUPERVISOR, ENGINE, "smbd"} and any(map(self.c.active, self.everybody()))
-            if "corosync" not in running and ("pacemakerd" not in running or is_idle or is_majority):
+            is_idle = not running & {SUPERVISOR, ENGINE, "smbd"} and \
+                (lacks_quorum or any(map(self.c.active, self.everybody())))
+            if "corosync" not in running and ("pacemakerd" not in running or is_idle):
                 self.log(f"node{k} runs no corosync: reboot")
                 self.c.sandbox("reboot", f"node{k}")
 
