@@ -68,9 +68,11 @@ def start(site: Site) -> None:
 
 
 def witness_is_kept_up(site: Site) -> None:
-    """Another node removes the attributes, so the leader has to notice that through its caches."""
+    """Another node removes the attributes, so the leader has to notice that through its caches.
+
+    OCFS2 needs the stat() before it lists a file's first attribute (doc/design/witness.md)."""
     def names(code: str = "print(name)") -> str:
-        return site.nodes.sh(3, f"python3 -ESc 'import os; file = \"{site.lock_file}\"\n"
+        return site.nodes.sh(3, f"python3 -ESc 'import os; file = \"{site.lock_file}\"; os.stat(file)\n"
                                 f"for name in os.listxattr(file): \"cotdb\" in name and {code}'")
     for _ in range(2):      # the floor follows the last commit anyway, but only once
         names("os.removexattr(file, name)")
