@@ -173,8 +173,7 @@ class Lab(Cluster):
         """Both nodes serve, and the programs are at work in new directories"""
         node_events.switch_on(self)
         self.wait_active()
-        self.wait("both nodes serve", lambda: self.run(1, "attrd_updater -Q -A -n smbd-p_smbd").stdout.count(
-            'value="1"') == 2, 60, 0.5)
+        node_events.wait_served(self)
         self.settle()
         self.own = node_events.holder(self, OWN)
         self.other = 3 - self.own

@@ -18,7 +18,15 @@ def switch_on(c):
             c.sandbox("start", node["name"])
 
 
+def wait_served(c):
+    """Until the CIB shows that all nodes run smbd. That is 5 s after attrd_updater does, and meanwhile Pacemaker takes
+    an address away again from a node that has just started smbd."""
+    query = """cibadmin --query --xpath '//nvpair[@name="smbd-p_smbd"]'"""
+    c.wait("all nodes serve", lambda: c.run(1, query).stdout.count('value="1"') == c.n, 60, 0.5)
+
+
 def move(c, resource, to):
+    wait_served(c)
     c.sh(to, f"crm_resource --move -r {resource} -N {c.name(to)} && {WAIT} && crm_resource --clear -r {resource}", 120)
 
 
