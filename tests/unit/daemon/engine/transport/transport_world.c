@@ -137,8 +137,13 @@ void core_fill(struct core *c, uint32_t packets)
 static void poll_world(void *data)
 {
 	struct world *w = data;
+	const size_t received = w->node[0].core.packets + w->node[1].core.packets;
 	loop_timer t;
 
+	if (received != w->received) {
+		w->received = received;
+		w->deadline_ms = monotonic_ms() + w->wait_ms;
+	}
 	w->has_timed_out = monotonic_ms() >= w->deadline_ms;
 	if (w->has_timed_out || w->is_done(w))
 		loop_stop(w->loop);
@@ -151,6 +156,7 @@ bool run_for(struct world *w, bool (*is_done)(struct world *w), uint64_t ms)
 	loop_timer t;
 
 	w->is_done = is_done;
+	w->wait_ms = ms;
 	w->deadline_ms = monotonic_ms() + ms;
 	assert_int_equal(loop_timer_add(w->loop, 0, w, poll_world, &t), 0);
 	loop_run(w->loop);

@@ -45,7 +45,8 @@ struct world {
 	struct node node[2];
 	struct cluster_node listed[2];
 	struct cluster cluster;
-	uint64_t deadline_ms;
+	uint64_t wait_ms, deadline_ms;
+	size_t received; /* packets, by both nodes, when the deadline was set */
 	bool (*is_done)(struct world *w);
 	bool has_timed_out;
 };
@@ -57,7 +58,7 @@ void tell(struct world *w, int who, const struct core_peer *about);
 void introduce(struct world *w);
 /* So many packets are to be sent */
 void core_fill(struct core *c, uint32_t packets);
-/* False: it has not come in time */
+/* False: it has not come within ms. Each packet that arrives restarts that time, so a slow transfer is no failure. */
 bool run_for(struct world *w, bool (*is_done)(struct world *w), uint64_t ms);
 bool both_up(struct world *w);
 bool never(struct world *w);
