@@ -180,7 +180,7 @@ int edit_apply(struct setup *s, xmlDoc *before, xmlDoc *after)
 	struct command_file old = doc_offer(before), new = doc_offer(after);
 	struct run r = run_function(
 	    run_exec, WORDS("crm_diff", "--no-version", "--original", old.path, "--new", new.path),
-	    SETUP_COMMAND_MS);
+	    command_query_ms());
 	int code = 0;
 
 	if (r.output != NULL && strstr(r.output, "<diff") != NULL)

@@ -7,7 +7,29 @@
 #include <stdlib.h>
 #include <unistd.h>
 #include "lib/fd.h"
+#include "lib/monotonic.h"
 #include "tools/common/run.h"
+
+#define QUERY_MS 30000U
+#define LEAST_MS 5000U /* a shorter --timeout ends only the waits */
+
+static unsigned int query_ms = QUERY_MS, change_ms = QUERY_MS;
+
+void command_timeouts_set(const struct tool *t)
+{
+	change_ms = t->timeout_ms > LEAST_MS ? t->timeout_ms : LEAST_MS;
+	query_ms = t->has_timeout ? change_ms : QUERY_MS;
+}
+
+unsigned int command_query_ms(void)
+{
+	return query_ms;
+}
+
+unsigned int command_change_ms(void)
+{
+	return change_ms;
+}
 
 static char *newlines_strip(char *text)
 {
@@ -18,7 +40,7 @@ static char *newlines_strip(char *text)
 
 char *command_output(const char *const *argv)
 {
-	struct run r = run_function(run_exec, argv, SETUP_COMMAND_MS);
+	struct run r = run_function(run_exec, argv, query_ms);
 
 	if (r.failure[0] != '\0') {
 		free(r.output);
@@ -27,17 +49,21 @@ char *command_output(const char *const *argv)
 	return newlines_strip(r.output);
 }
 
-char *command_try(const char *const *argv, const char *input, char **output)
+/* As command_try(); *is_late: it was killed at its time limit */
+static char *program_try(const char *const *argv, const char *input, char **output, bool *is_late)
 {
-	struct run r =
-	    run_program(argv, slice_of(input, input != NULL ? strlen(input) : 0), SETUP_COMMAND_MS);
+	const uint64_t end_ms = monotonic_ms() + change_ms;
+	struct run r = run_program(argv, slice_of(input, input != NULL ? strlen(input) : 0), change_ms);
 	char *said = newlines_strip(text_format("%s%s", r.errors, r.has_exited ? r.output : ""));
 	char *failure = NULL;
 
 	free(r.output);
 	for (char *c = said; (c = strchr(c, '\n')) != NULL;)
 		*c = ' ';
-	if (r.failure[0] != '\0')
+	*is_late = !r.has_exited && monotonic_ms() >= end_ms;
+	if (*is_late)
+		failure = text_format("it has not finished in %u s (see --timeout)", change_ms / 1000);
+	else if (r.failure[0] != '\0')
 		failure = text_format("%.600s", said[0] != '\0' ? said : r.failure);
 	if (output != NULL)
 		*output = said;
@@ -46,13 +72,21 @@ char *command_try(const char *const *argv, const char *input, char **output)
 	return failure;
 }
 
+char *command_try(const char *const *argv, const char *input, char **output)
+{
+	bool is_late;
+
+	return program_try(argv, input, output, &is_late);
+}
+
 int command_change(struct setup *s, const char *const *argv, const char *input)
 {
-	char *failure = command_try(argv, input, NULL);
+	bool is_late;
+	char *failure = program_try(argv, input, NULL, &is_late);
 	int code = 0;
 
 	if (failure != NULL)
-		code = tool_fail(s->t, TOOL_EXIT_FAILED,
+		code = tool_fail(s->t, is_late ? TOOL_EXIT_TIMEOUT : TOOL_EXIT_FAILED,
 				 "%s %s has failed: %s; correct that, and run this command again",
 				 argv[0], argv[1], failure);
 	free(failure);
@@ -103,6 +137,15 @@ void texts_add_once(struct texts *list, const char *text)
 {
 	if (!texts_have(list, text))
 		texts_add(list, "%s", text);
+}
+
+void kept_add_once(struct setup *s, const char *text)
+{
+	if (s->kept_seen == NULL)
+		s->kept_seen = json_object_new_object();
+	if (!json_object_object_get_ex(s->kept_seen, text, NULL))
+		texts_add(&s->kept, "%s", text);
+	json_object_object_add(s->kept_seen, text, NULL);
 }
 
 char *texts_join(const struct texts *list, const char *between)

@@ -23,6 +23,7 @@ cotdb_setup_SOURCES = \
 	tools/setup/registry_global.c \
 	tools/setup/registry_mounts.c \
 	tools/setup/registry_shares.c \
+	tools/setup/registry_write.c \
 	tools/setup/report.c \
 	tools/setup/request.c \
 	tools/setup/resources.c \

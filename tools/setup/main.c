@@ -134,7 +134,9 @@ static void setup_free(struct setup *s)
 		free(s->share[i].name);
 		free(s->share[i].path);
 	}
+	samba_index_free(&s->old_index);
 	smb_conf_free(&s->old);
+	json_object_put(s->kept_seen);
 	registry_free(&s->registry);
 	mounts_free(&s->mounts);
 	layout_free(&s->wanted);
@@ -260,6 +262,7 @@ int main(int argc, char **argv)
 		(void)umask(
 		    022); /* all users have to read smb.conf, and reach a share's directory */
 		tool_default_timeout(&t, TIMEOUT_MS);
+		command_timeouts_set(&t);
 		code = setup_run(&s);
 	}
 	setup_free(&s);

@@ -15,7 +15,6 @@
 #define ATTRIBUTE "cotdb-setup"
 #define WINBIND	  "cotdb-setup-winbind"
 #define ANY_VIEW  "prepared"
-#define SSH_MS	  120000U
 
 char *peers_view(const struct setup *s)
 {
@@ -73,7 +72,7 @@ char *peers_run(const char *node, const char *command)
 	struct run r = run_function(run_exec,
 				    WORDS("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=5",
 					  "-l", "root", "--", node, command),
-				    SSH_MS);
+				    command_change_ms());
 
 	return r.output;
 }

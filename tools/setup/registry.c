@@ -5,49 +5,50 @@
 
 #include <ctype.h>
 #include <stdlib.h>
+#include "lib/monotonic.h"
 #include "takeover.h"
 #include "tools/common/name.h"
 #include "tools/common/run.h"
 
 void registry_free(struct setup_registry *registry)
 {
+	samba_index_free(&registry->own_index);
 	smb_conf_free(&registry->own);
 	smb_conf_free(&registry->effective);
 	free(registry->text);
 	*registry = (struct setup_registry){ .text = NULL };
 }
 
-static bool effective_read(struct setup_registry *registry, const char *conf)
-{
-	struct run r =
-	    run_function(run_exec, (const char *const[])SMB_TESTPARM(conf), SETUP_COMMAND_MS);
-
-	registry->text = r.output;
-	registry->log = r.errors;
-	return r.failure[0] == '\0' &&
-	       smb_conf_parse(text_copy(r.output), &registry->effective) == 0;
-}
-
-/* `net conf list` puts [global] first, if there is one (smbconf_reg_get_share_names()) */
+/* Each program takes seconds for thousands of shares, so they run side by side. `net conf list` puts [global] first, if
+ * there is one (smbconf_reg_get_share_names()). */
 static bool live_read(struct setup_registry *registry)
 {
 	const char *conf = local_cluster_conf();
-	char *list = command_output(WORDS("net", "conf", "list", "--configfile", conf));
-	bool is_read =
-	    list != NULL &&
-	    smb_conf_parse(
-		text_format("%s%s", strncmp(list, "[global]\n", 9) == 0 ? "" : "[global]\n", list),
-		&registry->own) == 0 &&
-	    effective_read(registry, conf);
+	const uint64_t deadline_ms = monotonic_ms() + command_query_ms();
+	struct run list = run_start(run_exec, WORDS("net", "conf", "list", "--configfile", conf));
+	struct run testparm =
+	    run_function(run_exec, (const char *const[])SMB_TESTPARM(conf), command_query_ms());
+	bool is_read;
 
-	free(list);
+	(void)run_wait(&list, deadline_ms);
+	run_end(&list);
+	registry->text = testparm.output;
+	registry->log = testparm.errors;
+	is_read = list.failure[0] == '\0' && testparm.failure[0] == '\0' &&
+		  smb_conf_parse(text_format("%s%s",
+					     strncmp(list.output, "[global]\n", 9) == 0 ? "" : "[global]\n",
+					     list.output),
+				 &registry->own) == 0 &&
+		  smb_conf_parse(text_copy(testparm.output), &registry->effective) == 0;
+	registry->own_index = samba_index_make(&registry->own);
+	free(list.output);
 	return is_read;
 }
 
 /* The usual cause is a database that waits for a node, or for the data of an earlier cluster on this filesystem */
 static void unreadable_refuse(struct setup *s)
 {
-	struct run r = run_function(run_exec, WORDS("cotdb", "health", "--json"), SETUP_COMMAND_MS);
+	struct run r = run_function(run_exec, WORDS("cotdb", "health", "--json"), command_query_ms());
 	json *health = r.output != NULL ? json_tokener_parse(r.output) : NULL;
 	const size_t n_before = s->refusals.n;
 
@@ -60,7 +61,7 @@ static void unreadable_refuse(struct setup *s)
 			       "its users and shares; then repeat this command. Otherwise see "
 			       "cotdb health");
 	if (s->refusals.n == n_before)
-		setup_refuse(s, "Samba cannot read its registry; see cotdb health");
+		setup_refuse(s, "Samba cannot read its registry; see cotdb health, or give a longer --timeout if it is only slow");
 	json_object_put(health);
 	free(r.output);
 }
@@ -70,6 +71,7 @@ void registry_read(struct setup *s)
 	const char *name;
 
 	registry_free(&s->registry);
+	progress_show(s->t, "reading", "the registry", 0, 0);
 	if (!live_read(&s->registry)) {
 		registry_free(&s->registry);
 		unreadable_refuse(s);
@@ -118,34 +120,52 @@ char *section_text(const char *name, const struct layout_pairs *pairs, const cha
 	return text;
 }
 
-int section_set(struct setup *s, const struct registry_change *change)
+char *registry_changes_text(const struct registry_change *changes, size_t n)
 {
-	int code = 0;
+	struct texts sections = { .n = 0 };
+	char *text;
 
-	for (size_t i = 0; code == 0 && i < change->pairs.n; i++)
-		code =
-		    command_change(s,
-				   WORDS("net", "conf", "setparm", "--", change->section,
-					 change->pairs.pair[i].name, change->pairs.pair[i].value),
-				   NULL);
-	return code;
+	for (size_t i = 0; i < n; i++) {
+		text = section_text(changes[i].section, &changes[i].pairs, "\n\t");
+		texts_add(&sections, "%s\n", text);
+		free(text);
+	}
+	text = texts_join(&sections, "");
+	texts_free(&sections);
+	return text;
 }
 
-struct registry_change *registry_change_add(struct registry_changes *changes, const char *section)
+static char *change_key(const char *section)
 {
-	changes->of = reallocarray(changes->of, changes->n + 1, sizeof(*changes->of));
-	if (changes->of == NULL)
-		abort();
-	changes->of[changes->n] = (struct registry_change){ .section = section };
-	return &changes->of[changes->n++];
+	return name_folded(slice_of(section, strlen(section)));
 }
 
 struct registry_change *registry_change_find(struct registry_changes *changes, const char *section)
 {
-	for (size_t i = 0; i < changes->n; i++)
-		if (name_equal(changes->of[i].section, section))
-			return &changes->of[i];
-	return NULL;
+	char *key = change_key(section);
+	json *place = json_object_object_get(changes->places, key);
+
+	free(key);
+	return place != NULL ? &changes->of[json_object_get_uint64(place)] : NULL;
+}
+
+struct registry_change *registry_change_of(struct registry_changes *changes, const char *section)
+{
+	struct registry_change *found = registry_change_find(changes, section);
+	char *key;
+
+	if (found != NULL)
+		return found;
+	if (changes->places == NULL)
+		changes->places = json_object_new_object();
+	changes->of = reallocarray(changes->of, changes->n + 1, sizeof(*changes->of));
+	if (changes->of == NULL)
+		abort();
+	key = change_key(section);
+	add_number(changes->places, key, changes->n);
+	free(key);
+	changes->of[changes->n] = (struct registry_change){ .section = section };
+	return &changes->of[changes->n++];
 }
 
 void registry_changes_free(struct registry_changes *changes)
@@ -153,6 +173,7 @@ void registry_changes_free(struct registry_changes *changes)
 	for (size_t i = 0; i < changes->n; i++)
 		layout_pairs_free(&changes->of[i].pairs);
 	free(changes->of);
+	json_object_put(changes->places);
 	*changes = (struct registry_changes){ .n = 0 };
 }
 
@@ -167,24 +188,69 @@ static void from_scratch(struct setup *s, struct registry_changes *changes)
 	s->registry = live;
 }
 
+/* Prints what Samba makes of [global], which is the first change, and of a batch of the others. smbd, too, loads each
+ * share of the registry by itself (find_service()). */
+static void batch_try(struct setup *s, const struct registry_changes *changes, size_t first,
+		      FILE *out)
+{
+	char *global = registry_changes_text(changes->of, 1);
+	char *shares =
+	    registry_changes_text(changes->of + first, registry_batch_size(changes, first));
+	char *text = text_format("%s%s", global, shares);
+	struct samba_config loaded;
+
+	progress_show(s->t, "trying", "the new configuration", first, changes->n);
+	if (!samba_load_imported(&loaded, text, command_change_ms()))
+		setup_refuse(s, "a trial of the new configuration has failed: %s", loaded.failure);
+	for (size_t i = first > 1; i < loaded.conf.n_sections; i++)
+		samba_section_print(out, &loaded.conf.sections[i]);
+	samba_config_free(&loaded);
+	free(text);
+	free(shares);
+	free(global);
+}
+
 static void takeover_try(struct setup *s)
 {
 	struct registry_changes changes = { .n = 0 };
-	struct texts sections = { .n = 0 };
+	const size_t n_refusals = s->refusals.n;
+	struct smb_conf cluster;
+	char *text = NULL;
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
+
+	if (out == NULL)
+		abort();
+	from_scratch(s, &changes);
+	for (size_t i = 1; i < changes.n && s->refusals.n == n_refusals; i += REGISTRY_BATCH)
+		batch_try(s, &changes, i, out);
+	if (fclose(out) != 0)
+		abort();
+	if (smb_conf_parse(text, &cluster) == 0 && s->refusals.n == n_refusals)
+		takeover_prove(s, &cluster);
+	smb_conf_free(&cluster);
+	registry_changes_free(&changes);
+}
+
+static void change_plan(struct setup *s, const struct registry_change *change)
+{
+	struct layout_pairs set = { .n = 0 };
 	char *text;
 
-	from_scratch(s, &changes);
-	for (size_t i = 0; i < changes.n; i++) {
-		text = section_text(changes.of[i].section, &changes.of[i].pairs, "\n\t");
-		texts_add(&sections, "%s\n", text);
-		free(text);
-	}
-	text = texts_join(&sections, "");
-	if (s->refusals.n == 0)
-		takeover_prove(s, text);
+	for (size_t i = 0; i < change->pairs.n; i++)
+		if (!text_is(change->pairs.pair[i].name, change->deleted))
+			layout_set(&set, change->pairs.pair[i].name, change->pairs.pair[i].value);
+	text = section_text(change->section, &set, " ");
+	if (set.n > 0)
+		texts_add(&s->plan, "registry: %s", text);
+	if (change->deleted != NULL)
+		texts_add(&s->plan, "registry: delete \"%s\" from [%s]", change->deleted,
+			  change->section);
+	if (change->effect != NULL)
+		texts_add(&s->plan, "registry: as a result, [%s] %s", change->section,
+			  change->effect);
 	free(text);
-	texts_free(&sections);
-	registry_changes_free(&changes);
+	layout_pairs_free(&set);
 }
 
 void registry_plan(struct setup *s)
@@ -197,38 +263,42 @@ void registry_plan(struct setup *s)
 		global_compare(s, GLOBAL_ALL, &changes);
 		shares_compare(s, &changes);
 	}
-	for (size_t i = 0; i < changes.n; i++) {
-		char *text = section_text(changes.of[i].section, &changes.of[i].pairs, " ");
-
-		texts_add(&s->plan, "registry: %s", text);
-		if (changes.of[i].effect != NULL)
-			texts_add(&s->plan, "registry: as a result, [%s] %s", changes.of[i].section,
-				  changes.of[i].effect);
-		free(text);
-	}
+	for (size_t i = 0; i < changes.n; i++)
+		change_plan(s, &changes.of[i]);
+	mount_lists_plan(s);
 	if (s->old.n_sections > 0 && (changes.n > 0 || s->registry.text == NULL) &&
 	    s->refusals.n == 0)
 		takeover_try(s);
 	registry_changes_free(&changes);
 }
 
-void registry_live_check(struct setup *s)
+static void earlier_shares_note(struct setup *s)
 {
-	struct registry_changes changes = { .n = 0 };
 	const struct smb_conf *conf = &s->registry.effective;
+	struct samba_index index = samba_index_make(conf);
+	bool *is_asked_for = calloc(conf->n_sections + 1, sizeof(*is_asked_for));
 
-	global_compare(s, GLOBAL_ALL, &changes);
-	shares_compare(s, &changes);
-	registry_changes_free(&changes);
-	for (size_t i = 1; i < conf->n_sections && s->stage != SETUP_DONE; i++) {
-		bool is_asked_for = s->n_shares == 0;
-
-		for (size_t k = 0; k < s->n_shares; k++)
-			is_asked_for |= name_equal(conf->sections[i].name, s->share[k].name);
-		if (!is_asked_for)
+	if (is_asked_for == NULL)
+		abort();
+	for (size_t i = 0; i < s->n_shares; i++)
+		is_asked_for[samba_index_find(&index, s->share[i].name)] = true;
+	for (size_t i = 1; i < conf->n_sections; i++)
+		if (!is_asked_for[i])
 			texts_add(&s->notes,
 				  "The share [%s] from an earlier setup is served too; net conf "
 				  "delshare removes it.",
 				  conf->sections[i].name);
-	}
+	free(is_asked_for);
+	samba_index_free(&index);
+}
+
+void registry_live_check(struct setup *s)
+{
+	struct registry_changes changes = { .n = 0 };
+
+	global_compare(s, GLOBAL_ALL, &changes);
+	shares_compare(s, &changes);
+	registry_changes_free(&changes);
+	if (s->stage != SETUP_DONE && s->n_shares > 0)
+		earlier_shares_note(s);
 }

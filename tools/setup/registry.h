@@ -14,24 +14,36 @@ struct registry_change {
 	const char *section; /* borrowed */
 	bool is_new;
 	struct layout_pairs pairs; /* to be set */
+	const char *deleted;	   /* one of the pairs that is deleted instead; may be NULL */
 	const char *effect;	   /* for the plan, with the section as its subject; may be NULL */
 };
 
 struct registry_changes {
 	struct registry_change *of;
 	size_t n;
+	json *places; /* in the list, by the section's folded name */
 };
 
-/* The result is lent until the next call */
-struct registry_change *registry_change_add(struct registry_changes *changes, const char *section);
+/* The time that Samba takes to write or read a registry grows with the square of its shares */
+#define REGISTRY_BATCH 100U
+
+static inline size_t registry_batch_size(const struct registry_changes *changes, size_t first)
+{
+	return changes->n - first < REGISTRY_BATCH ? changes->n - first : REGISTRY_BATCH;
+}
+
+/* Finds or adds the section's change. The result is lent until the next call. */
+struct registry_change *registry_change_of(struct registry_changes *changes, const char *section);
 /* NULL: the section has no change yet */
 struct registry_change *registry_change_find(struct registry_changes *changes, const char *section);
 void registry_changes_free(struct registry_changes *changes);
 /* The section's text, with "\n\t" between the settings as smb.conf has it, or with " " on one line; the caller's to
  * free() */
 char *section_text(const char *name, const struct layout_pairs *pairs, const char *between);
-/* Writes one setting after the other. Returns 0, or the exit code after tool_fail(). */
-int section_set(struct setup *s, const struct registry_change *change);
+/* These changes as a text for `net conf import`; the caller's to free() */
+char *registry_changes_text(const struct registry_change *changes, size_t n);
+/* Writes changes of shares, all or none. Returns 0, or the exit code after tool_fail(). */
+int registry_changes_write(struct setup *s, const struct registry_changes *changes);
 /* Whether the installed Samba knows that setting */
 bool samba_has_setting(const char *name);
 
@@ -39,9 +51,11 @@ bool samba_has_setting(const char *name);
 void global_compare(struct setup *s, unsigned int parts, struct registry_changes *changes);
 /* changes may have one for [global] already */
 void shares_compare(struct setup *s, struct registry_changes *changes);
+void mount_lists_compare(struct setup *s, struct registry_changes *changes);
+/* After mount_lists_compare(), and after its changes have been written */
+void mount_lists_plan(struct setup *s);
+int mount_lists_end(struct setup *s);
 /* conf: with the shares that changes adds */
-void mount_lists_compare(struct setup *s, const struct smb_conf *conf,
-			 struct registry_changes *changes);
 void continuous_shares_compare(struct setup *s, const struct smb_conf *conf,
 			       struct registry_changes *changes);
 void continuous_global_compare(const struct setup *s, struct layout_pairs *pairs);

@@ -120,10 +120,8 @@ static void obstacle_refuse(const char *cause, const char *value, const char *fi
 static void setting_add(const struct setup *s, const char *share, const char *name,
 			const char *value, struct registry_changes *changes)
 {
-	struct registry_change *change = registry_change_find(changes, share);
+	struct registry_change *change = registry_change_of(changes, share);
 
-	if (change == NULL)
-		change = registry_change_add(changes, share);
 	layout_set(&change->pairs, name, value);
 	change->effect = is_persistent(s)
 			     ? "gets persistent handles, which Samba calls experimental" LOCKS
@@ -135,7 +133,7 @@ static void share_compare(struct setup *s, const struct smb_conf *conf, const ch
 {
 	const struct registry_change *change = registry_change_find(changes, share);
 	const size_t section = samba_section_find(conf, share);
-	const size_t in_own = samba_section_find(&s->registry.own, share);
+	const size_t in_own = samba_index_find(&s->registry.own_index, share);
 	struct candidate candidate = { s, share,
 				       log_has_posix_locking(s->registry.log, share) ||
 					   log_has_posix_locking(s->old_log, share) };

@@ -66,8 +66,8 @@ static void file_ids_compare(struct setup *s, const struct layout_pair *wanted, 
 	free(value);
 }
 
-/* The keys of this cache are file ids (vfs_GetWd()), so with it even IPC$, which can have no list of mounts in the registry,
- * waits for any mount that hangs. Samba 4.25 has no such cache, and skips the setting in the registry (smbconf_reg_get_values()). */
+/* The keys of this cache are file ids (vfs_GetWd()), so with it even IPC$, and so the list of shares, waits for any mount
+ * that hangs. Samba 4.25 has no such cache, and skips the setting in the registry (smbconf_reg_get_values()). */
 static void getwd_cache_disable(const struct setup *s, struct layout_pairs *wanted)
 {
 	if (registry_setting(s, "getwd cache", NULL) != NULL || samba_has_setting("getwd cache"))
@@ -190,7 +190,20 @@ void global_compare(struct setup *s, unsigned int parts, struct registry_changes
 	if ((parts & GLOBAL_AT_START) != 0 && domain_realm(s) != NULL)
 		member_compare(s, &pairs);
 	if (pairs.n > 0)
-		registry_change_add(changes, "global")->pairs = pairs;
+		registry_change_of(changes, "global")->pairs = pairs;
+}
+
+/* One after the other, because their order counts */
+static int settings_write(struct setup *s, const struct layout_pairs *pairs)
+{
+	int code = 0;
+
+	for (size_t i = 0; code == 0 && i < pairs->n; i++)
+		code = command_change(s,
+				      WORDS("net", "conf", "setparm", "--", "global",
+					    pairs->pair[i].name, pairs->pair[i].value),
+				      NULL);
+	return code;
 }
 
 int registry_write_global(struct setup *s, enum global_part part)
@@ -199,7 +212,7 @@ int registry_write_global(struct setup *s, enum global_part part)
 	int code = 0;
 
 	global_compare(s, part, &changes);
-	if (changes.n > 0 && (code = section_set(s, changes.of)) == 0)
+	if (changes.n > 0 && (code = settings_write(s, &changes.of->pairs)) == 0)
 		registry_read(s);
 	registry_changes_free(&changes);
 	return code == 0 && s->refusals.n > 0

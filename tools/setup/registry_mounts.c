@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * registry_mounts.c: each share's list of mounts for vfs_fileid (registry.h). Without one, the module asks every mount
- * of the node for each new connection, and waits for any that hangs (fileid_load_mount_entries()).
+ * registry_mounts.c: deletes the lists of mounts for vfs_fileid that the setup of release 0.5 has written (registry.h).
+ * Files on a mount outside a share's list get ids that differ between nodes, so their locks do not hold.
  *
- * Files on a mount outside the list get ids that differ between nodes. So the list is never in [global], where a share
- * that is added by hand would inherit it, and a share gets none if its mounts cannot be foreseen.
+ * Such a list looks like one of the admin's. So a cluster property records that none of 0.5's is left, and later lists
+ * stay. That property is in the set that the setup of 0.5 deletes at the end of each run (unfinished.c), so it is also
+ * right after a downgrade.
  *
- * A first list changes no id, so it may be written while smbd runs. A longer one does.
+ * Deleting a list changes no file id if the list has all that its share reaches, on every node. Any other list stays
+ * while smbd runs, because old and new connections would not see each other's locks.
  */
 #include "config.h"
 #include "registry.h"
@@ -15,10 +17,10 @@
 #include <stdlib.h>
 #include "daemon/samba/share.h"
 #include "lib/monotonic.h"
-#include "tools/common/name.h"
 #include "tools/common/run.h"
 #include "tools/cotdb/health/picture.h"
-#include "tools/smb_conf/load.h"
+
+#define PROPERTY "cotdb-setup-mount-lists"
 
 /* What is known about the mounts of all nodes */
 struct known_mounts {
@@ -53,6 +55,7 @@ static void nodes_ask(const struct setup *s, struct known_mounts *known)
 		    !n->is_recent || field_bool(n->serving, "file_ids.is_partial", true);
 		elsewhere_add(known, field(n->serving, "storage"));
 		elsewhere_add(known, field(n->serving, "file_ids.nested"));
+		elsewhere_add(known, field(n->serving, "file_ids.excluded"));
 	}
 	picture_end(&picture);
 }
@@ -67,16 +70,20 @@ static bool has_all_mounts(const struct setup *s, const struct known_mounts *kno
 	return storage_is_all_mounted(s, directory);
 }
 
-/* A copy would inherit the list, whatever its own path */
-static bool is_copied(const struct smb_conf *conf, const char *share)
+/* Whether the share has a list of its own in the registry, which no other would replace. A server that is taken over may
+ * bring one. */
+static bool has_setups_list(const struct setup *s, size_t section)
 {
-	for (size_t i = 1; i < conf->n_sections; i++) {
-		const char *source = smb_section_text(&conf->sections[i], "copy");
+	const struct smb_conf *own = &s->registry.own;
+	const char *name = s->registry.effective.sections[section].name;
+	const size_t in_own = samba_index_find(&s->registry.own_index, name);
+	const size_t in_old = samba_index_find(&s->old_index, name);
+	const char *list =
+	    in_own != 0 ? smb_section_text(&own->sections[in_own], SHARE_MOUNTS_SETTING) : NULL;
 
-		if (source != NULL && name_equal(source, share))
-			return true;
-	}
-	return false;
+	return list != NULL && list[0] != '\0' &&
+	       smb_conf_text(&s->registry.effective, 0, SHARE_MOUNTS_SETTING, "")[0] == '\0' &&
+	       (in_old == 0 || !text_is(list, smb_conf_text(&s->old, in_old, SHARE_MOUNTS_SETTING, "")));
 }
 
 /* Resolves the path, or else its nearest parent that exists. "": it cannot be resolved. */
@@ -92,17 +99,19 @@ static void existing_resolve(char *path, char resolved[PATH_MAX])
 	}
 }
 
-/* Prints each share's resolved directory and a NUL. It is empty if the share is to get no list. */
+/* Prints a resolved directory and a NUL for each share with such a list. It is empty if it is not known. */
 static int directories_print(const void *arg)
 {
-	const struct smb_conf *conf = arg;
+	const struct setup *s = arg;
+	const struct smb_conf *conf = &s->registry.effective;
 	char path[PATH_MAX], parent[PATH_MAX], resolved[PATH_MAX];
 
 	for (size_t i = 1; i < conf->n_sections; i++) {
+		if (!has_setups_list(s, i))
+			continue;
 		resolved[0] = '\0';
-		if (share_has_files(conf, i) && share_fileid_reads_mounts(conf, i) &&
-		    !smb_conf_bool(conf, i, "wide links", false) &&
-		    share_path(conf, i, path) == SHARE_WHOLE)
+		if (share_path(conf, i, path) == SHARE_WHOLE &&
+		    !smb_conf_bool(conf, i, "wide links", false))
 			existing_resolve(strcpy(parent, path), resolved);
 		if (resolved[0] != '\0')
 			printf("%s%s", resolved, path + strlen(parent));
@@ -111,126 +120,134 @@ static int directories_print(const void *arg)
 	return 0;
 }
 
-/* Whether a list that has this mount gives its files the ids that they have without a list */
-static bool is_listable(const struct mount *m)
+/* Without a list, the module takes the source of the device's first mount */
+static bool has_one_source(const struct mount *m)
 {
-	/* These bring further mounts or devices by themselves */
-	if (smb_list_has("autofs nfs nfs4 cifs smb3 btrfs", m->type))
-		return false;
-	/* The module takes the source of the device's first mount */
 	for (const struct mount *other = m->first_of_device; other != NULL;
 	     other = other->next_of_device)
 		if (strcmp(other->lowest->source, m->lowest->source) != 0)
 			return false;
-	/* smb.conf cannot express these */
-	return strpbrk(m->directory, "\"\\\t\n\v\f\r") == NULL &&
-	       strstr(m->directory, "  ") == NULL;
+	return true;
 }
 
-/* Adds the mounts that the directory reaches and the share's list lacks. False: a list would not be safe. */
-static bool missing_find(const struct mounts *mounts, const char *directory, const char *list,
-			 struct texts *missing)
+/* Whether the files that the directory reaches have the same ids with the list as without it */
+static bool keeps_ids(const struct setup *s, const struct known_mounts *known,
+		      const char *directory, const char *list)
 {
+	const struct mount *below;
 	size_t n;
-	const struct mount *below = mounts_below(mounts, directory, &n);
-	bool is_safe = true;
 
+	if (directory[0] == '\0' || known->is_partial || !has_all_mounts(s, known, directory))
+		return false;
+	below = mounts_below(&known->here, directory, &n);
 	for (size_t i = 0; i <= n; i++) {
 		const struct mount *m =
-		    mounts_find(mounts, i == 0 ? directory : below[i - 1].directory);
-		const char *quote = strpbrk(m->directory, " ,;") != NULL ? "\"" : "";
-		char *word = text_format("%s%s%s", quote, m->directory, quote);
+		    mounts_find(&known->here, i == 0 ? directory : below[i - 1].directory);
 
-		is_safe = is_safe && is_listable(m);
-		if (!smb_list_has_exactly(list, m->directory))
-			texts_add_once(missing, word);
-		free(word);
+		if (!smb_list_has_exactly(list, m->directory) || !has_one_source(m))
+			return false;
 	}
-	return is_safe;
+	return true;
 }
 
-static void list_write(struct setup *s, const char *share, const char *list, const char *more,
-		       struct registry_changes *changes)
+/* directory: NULL while no smbd runs */
+static void list_compare(struct setup *s, size_t section, const struct known_mounts *known,
+			 const char *directory, struct registry_changes *changes)
 {
-	const size_t in_own = samba_section_find(&s->registry.own, share);
-	struct registry_change *change = registry_change_find(changes, share);
-	const bool is_new = change != NULL && change->is_new;
+	const struct smb_conf *conf = &s->registry.effective;
+	const char *name = conf->sections[section].name;
+	struct registry_change *change;
 	char *text;
 
-	if (!is_new && in_own == 0) /* it is in smb.conf */
+	if (directory == NULL ||
+	    keeps_ids(s, known, directory, smb_conf_text(conf, section, SHARE_MOUNTS_SETTING, ""))) {
+		change = registry_change_of(changes, name);
+		change->deleted = SHARE_MOUNTS_SETTING;
+		layout_set(&change->pairs, SHARE_MOUNTS_SETTING, "");
+		s->deletes_mount_lists = true;
 		return;
-	if (is_new || list == NULL || s->may_change_ids) {
-		text = list != NULL ? text_format("%s %s", list, more) : text_copy(more);
-		if (change == NULL)
-			change =
-			    registry_change_add(changes, s->registry.own.sections[in_own].name);
-		layout_set(&change->pairs, SHARE_MOUNTS_SETTING, text);
-	} else {
-		text = text_format("registry: [%s] lacks %s in " SHARE_MOUNTS_SETTING
-				   ", but file ids must not change while smbd runs; to add it, "
-				   "stop smbd with crm resource stop, and run setup again",
-				   share, more);
-		texts_add_once(&s->kept, text);
 	}
+	s->keeps_mount_lists = true;
+	text = text_format("registry: [%s] has a " SHARE_MOUNTS_SETTING
+			   ", so locks on other mounts do not hold. Deleting it may change file "
+			   "ids, which must not change while smbd runs; %s",
+			   name,
+			   known->is_partial
+			       ? "run setup again when all nodes are upgraded and healthy"
+			       : "stop smbd with crm resource stop, and run setup again");
+	kept_add_once(s, text);
 	free(text);
 }
 
-static void list_compare(struct setup *s, const struct smb_conf *conf, size_t section,
-			 const struct known_mounts *known, const char *directory,
-			 struct registry_changes *changes)
+static bool is_done(const struct setup *s)
 {
-	const char *list = smb_conf_text(conf, section, SHARE_MOUNTS_SETTING, NULL);
-	const char *name = conf->sections[section].name;
-	const bool exists = samba_section_find(&s->registry.own, name) != 0;
-	struct texts missing = { .n = 0 };
-	bool is_safe;
-
-	/* An empty list allows all mounts, and is the admin's way to say so */
-	if (directory[0] == '\0' || text_is(list, "") || !storage_is_for_shares(s, directory))
-		return;
-	/* With other lists, the module may find the device by a mount that the share does not reach */
-	if (list == NULL &&
-	    (share_fileid_has_lists(conf, section) ||
-	     (exists && (is_copied(conf, name) || is_copied(&s->registry.own, name)))))
-		return;
-	if (!has_all_mounts(s, known, directory) || known->is_partial) {
-		if (list == NULL)
-			texts_add_once(&s->notes,
-				       "Some shares get no " SHARE_MOUNTS_SETTING
-				       " yet. Run setup on a node that has all their mounts, when "
-				       "all nodes are upgraded and healthy.");
-		return;
-	}
-	is_safe = missing_find(&known->here, directory, list != NULL ? list : "", &missing);
-	if (missing.n > 0 && (is_safe || list != NULL)) {
-		char *more = texts_join(&missing, " ");
-
-		list_write(s, name, list, more, changes);
-		free(more);
-	}
-	texts_free(&missing);
+	return cib_property(s->cib, PROPERTY) != NULL;
 }
 
-void mount_lists_compare(struct setup *s, const struct smb_conf *conf,
-			 struct registry_changes *changes)
+static void admins_lists_name(struct setup *s)
 {
-	struct run r = run_function(directories_print, conf, SETUP_COMMAND_MS);
-	struct known_mounts known = { .is_partial = false };
+	const struct smb_conf *own = &s->registry.own;
 
-	if (mounts_read_details(MOUNT_DETAILS_PATH, &known.here) != 0 || r.output == NULL ||
-	    r.failure[0] != '\0') {
-		texts_add_once(&s->notes,
-			       "The shares' mounts could not be examined, so " SHARE_MOUNTS_SETTING
-			       " was not updated.");
-	} else {
-		if (!s->may_change_ids)
+	for (const struct smb_section *at = own->sections; at < own->sections + own->n_sections; at++) {
+		const char *list = smb_section_text(at, SHARE_MOUNTS_SETTING);
+		char *text;
+
+		if (list == NULL || list[0] == '\0')
+			continue;
+		text = text_format("registry: [%s] " SHARE_MOUNTS_SETTING " = %s", at->name, list);
+		kept_add_once(s, text);
+		free(text);
+	}
+}
+
+void mount_lists_compare(struct setup *s, struct registry_changes *changes)
+{
+	const struct smb_conf *conf = &s->registry.effective;
+	struct known_mounts known = { .is_partial = false };
+	struct run r = { .output = NULL };
+	bool has_any = false;
+
+	s->keeps_mount_lists = false;
+	if (is_done(s)) {
+		admins_lists_name(s);
+		return;
+	}
+	for (size_t i = 1; i < conf->n_sections; i++)
+		has_any |= has_setups_list(s, i);
+	if (has_any && !s->may_change_ids) {
+		r = run_function(directories_print, s, command_query_ms());
+		if (mounts_read_details(MOUNT_DETAILS_PATH, &known.here) == 0 && r.failure[0] == '\0')
 			nodes_ask(s, &known);
-		for (size_t i = 1, at = 0; i < conf->n_sections && at < r.len_bytes; i++) {
-			list_compare(s, conf, i, &known, r.output + at, changes);
-			at += strlen(r.output + at) + 1;
-		}
+		else
+			known.is_partial = true;
+	}
+	for (size_t i = 1, at = 0; has_any && i < conf->n_sections; i++) {
+		const char *directory = at < r.len_bytes ? r.output + at : "";
+
+		if (!has_setups_list(s, i))
+			continue;
+		list_compare(s, i, &known, s->may_change_ids ? NULL : directory, changes);
+		at += strlen(directory) + 1;
 	}
 	mounts_free(&known.here);
 	texts_free(&known.elsewhere);
 	free(r.output);
+}
+
+void mount_lists_plan(struct setup *s)
+{
+	if (s->stage == SETUP_DONE && !is_done(s) && !s->keeps_mount_lists)
+		texts_add(&s->plan, "Pacemaker: record in the property " PROPERTY
+				    " that any " SHARE_MOUNTS_SETTING " is yours from now on");
+}
+
+int mount_lists_end(struct setup *s)
+{
+	/* fileid_connect() copies the list */
+	if (s->deletes_mount_lists && !s->may_change_ids)
+		texts_add(&s->notes,
+			  "Connected clients keep their share's " SHARE_MOUNTS_SETTING
+			  ". Before you mount anything below a share, let them reconnect: cotdb "
+			  "rolling-restart does that.");
+	return is_done(s) || s->keeps_mount_lists ? 0 : property_set(s, PROPERTY, "admin");
 }

@@ -88,7 +88,7 @@ static void existing_compare(struct setup *s, const struct setup_share *share,
 			     struct registry_changes *changes)
 {
 	const struct smb_conf *own = &s->registry.own;
-	const size_t in_own = samba_section_find(own, share->name);
+	const size_t in_own = samba_index_find(&s->registry.own_index, share->name);
 	const char *path = smb_conf_text(now, section, "path", "");
 	const char *vetoed = smb_conf_text(now, section, VETO, "");
 	const char *lock = storage_lock_veto(s, share->path);
@@ -114,12 +114,14 @@ static void existing_compare(struct setup *s, const struct setup_share *share,
 			    value != NULL
 				? text_format("registry: [%s] %s = %s", share->name, w->name, value)
 				: text_format("registry: [%s] has no %s", share->name, w->name);
-			texts_add_once(&s->kept, line);
+			kept_add_once(s, line);
 			free(line);
 		}
 	}
-	if (missing.n > 0)
-		registry_change_add(changes, share->name)->pairs = missing;
+	for (size_t i = 0; i < missing.n; i++)
+		layout_set(&registry_change_of(changes, share->name)->pairs, missing.pair[i].name,
+			   missing.pair[i].value);
+	layout_pairs_free(&missing);
 	layout_pairs_free(&wanted);
 }
 
@@ -159,7 +161,7 @@ static void missing_add(struct setup *s, const struct smb_conf *now, const char 
 		abort();
 	local_roots_check(s, now, roots);
 	for (size_t i = 0; i < n; i++) {
-		struct registry_change *change = registry_change_add(changes, missing[i]->name);
+		struct registry_change *change = registry_change_of(changes, missing[i]->name);
 
 		change->is_new = true;
 		share_settings(s, missing[i], now,
@@ -168,7 +170,6 @@ static void missing_add(struct setup *s, const struct smb_conf *now, const char 
 				   !continuous_is_persistent(s, missing[i]->name),
 			       &change->pairs);
 	}
-	mount_lists_compare(s, &then, changes);
 	continuous_shares_compare(s, &then, changes);
 	share_roots_free(roots);
 	smb_conf_free(&then);
@@ -179,13 +180,16 @@ void shares_compare(struct setup *s, struct registry_changes *changes)
 {
 	const struct setup_share *missing[SETUP_MOST];
 	char *text = present_text(s, changes);
+	struct samba_index index;
 	struct smb_conf now;
 	size_t n = 0;
 
 	if (smb_conf_parse(text_copy(text), &now) != 0)
 		abort();
+	index = samba_index_make(&now);
+	mount_lists_compare(s, changes);
 	for (const struct setup_share *share = s->share; share < s->share + s->n_shares; share++) {
-		size_t section = samba_section_find(&now, share->name);
+		size_t section = samba_index_find(&index, share->name);
 
 		if (section == 0)
 			missing[n++] = share;
@@ -194,33 +198,13 @@ void shares_compare(struct setup *s, struct registry_changes *changes)
 	}
 	if (n > 0 && s->stage != SETUP_NEW)
 		storage_dependency_check(s);
-	if (n > 0) {
+	if (n > 0)
 		missing_add(s, &now, text, missing, n, changes);
-	} else {
-		mount_lists_compare(s, &now, changes);
+	else
 		continuous_shares_compare(s, &now, changes);
-	}
+	samba_index_free(&index);
 	smb_conf_free(&now);
 	free(text);
-}
-
-/* `net conf import` writes a section in one transaction, so a share is there as a whole or not at all */
-static int share_import(struct setup *s, const struct registry_change *change)
-{
-	char *section = section_text(change->section, &change->pairs, "\n\t");
-	char *file = text_format("%s\n", section);
-	int code = s->stage == SETUP_DONE && samba_section_find(&s->old, change->section) != 0
-		       ? takeover_share_permissions(s, change->section)
-		       : 0;
-
-	if (code == 0)
-		code = command_change(
-		    s, WORDS("net", "conf", "import", "--", "/dev/stdin", change->section), file);
-	if (code == 0)
-		report_step(s, "the share [%s] is in the registry", change->section);
-	free(file);
-	free(section);
-	return code;
 }
 
 int registry_write_shares(struct setup *s)
@@ -231,8 +215,14 @@ int registry_write_shares(struct setup *s)
 	shares_compare(s, &changes);
 	if (s->refusals.n > 0)
 		code = tool_fail(s->t, TOOL_EXIT_FAILED, "%s", s->refusals.text[0]);
-	for (size_t i = 0; code == 0 && i < changes.n; i++)
-		code = (changes.of[i].is_new ? share_import : section_set)(s, &changes.of[i]);
+	if (code == 0 && changes.n > 0 && s->stage == SETUP_DONE)
+		code = takeover_share_permissions(s);
+	if (code == 0 && changes.n > 0)
+		code = registry_changes_write(s, &changes);
+	if (code == 0 && changes.n == 1)
+		report_step(s, "the share [%s] is in the registry", changes.of->section);
+	else if (code == 0 && changes.n > 1)
+		report_step(s, "%zu shares are in the registry", changes.n);
 	registry_changes_free(&changes);
-	return code;
+	return code == 0 ? mount_lists_end(s) : code;
 }

@@ -150,7 +150,7 @@ static json *health_await(const struct setup *s)
 
 	for (;; (void)poll(NULL, 0, POLL_MS)) {
 		struct run r =
-		    run_function(run_exec, WORDS("cotdb", "health", "--json"), SETUP_COMMAND_MS);
+		    run_function(run_exec, WORDS("cotdb", "health", "--json"), command_query_ms());
 		json *report = r.output != NULL ? json_tokener_parse(r.output) : NULL;
 
 		free(r.output);

@@ -198,18 +198,22 @@ int request_check(struct setup *s)
 	return 0;
 }
 
-/* The command omits --yes, so that whoever repeats it sees the plan */
+/* The command omits --yes, so that whoever repeats it sees the plan; and JSON, which would need --yes */
 char *request_command(const struct setup *s)
 {
+	static const char omitted[] = "--yes --dry-run --json --output-as=json";
 	const struct tool_words *typed = &s->t->arguments;
 	struct texts words = { .n = 0 };
 	char *text;
 
 	texts_add(&words, "cotdb setup");
 	for (int i = 0; i < typed->n; i++) {
+		if (strcmp(typed->word[i], "--output-as") == 0) {
+			i++;
+			continue;
+		}
 		text = migrate_quote(typed->word[i]);
-		if (strcmp(typed->word[i], "--yes") != 0 &&
-		    strcmp(typed->word[i], "--dry-run") != 0)
+		if (!smb_list_has_exactly(omitted, typed->word[i]))
 			texts_add(&words, "%s", text);
 		free(text);
 	}

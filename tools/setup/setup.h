@@ -27,6 +27,7 @@
 #include "daemon/common/reclock_spec.h"
 #include "daemon/samba/mounts.h"
 #include "daemon/samba/smb_conf.h"
+#include "lib/json_add.h"
 #include "lib/status/field.h"
 #include "tools/common/domain_dns.h"
 #include "tools/common/progress.h"
@@ -34,16 +35,14 @@
 #include "tools/common/text_list.h"
 #include "tools/common/tool.h"
 #include "tools/layout/layout.h"
+#include "tools/smb_conf/load.h"
 
 #define SETUP_MOST	 4096 /* shares */
-#define SETUP_COMMAND_MS 30000U
 /* The recovery lock, below the mount point; and where release 0.4 has put it */
 #define SETUP_LOCK     RECLOCK_DIRECTORY "/lock"
 #define SETUP_OLD_LOCK ".cotdb.lock"
 
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
-
-typedef struct json_object json;
 
 struct texts {
 	char **text;
@@ -77,6 +76,7 @@ struct setup_registry {
 	char *text;		   /* testparm's output; NULL: it has not been read */
 	struct smb_conf effective; /* of that text */
 	struct smb_conf own;	   /* what the registry itself has */
+	struct samba_index own_index;
 	/* testparm's log, which also has settings at their default; freed with text */
 	const char *log;
 };
@@ -112,6 +112,7 @@ struct setup {
 	struct setup_registry registry;
 	struct mounts mounts;
 	struct smb_conf old;	      /* of the server that is taken over */
+	struct samba_index old_index;
 	char *old_log;		      /* testparm's log for `old`; may be NULL */
 	struct setup_storage storage; /* of the shares that are asked for */
 	struct setup_storage base;    /* that cotdb and smbd are placed by */
@@ -132,6 +133,7 @@ struct setup {
 	bool adds_resources, makes_lock_directory;
 	bool writes_conf; /* smb.conf of this node */
 	bool is_joining, sets_winbindd, restarts_smbd, turns_off_multichannel;
+	bool deletes_mount_lists, keeps_mount_lists; /* those of release 0.5 */
 	char *password;		   /* for the join; NULL: it is in a file */
 	char *authentication_copy; /* the path at which net reads that file */
 	struct domain_dns dns;
@@ -139,6 +141,7 @@ struct setup {
 	struct texts to_delete; /* the ids that --undo deletes */
 
 	struct texts refusals, plan, kept, notes;
+	json *kept_seen; /* its keys are those texts of `kept` that are added only once */
 	size_t n_kept_shown;
 };
 
@@ -255,6 +258,8 @@ int failures_clear(struct setup *s);
 /* unfinished.c */
 void unfinished_find(struct setup *s);
 bool unfinished_is_continued(const struct setup *s);
+/* Sets a cluster property in setup's own set */
+int property_set(struct setup *s, const char *name, const char *value);
 int unfinished_begin(struct setup *s);
 int unfinished_end(struct setup *s);
 
@@ -322,6 +327,11 @@ int report_confirm(struct setup *s);
 int report_end(struct setup *s);
 
 /* command.c */
+/* Takes the time limits of programs from --timeout, if it was given */
+void command_timeouts_set(const struct tool *t);
+/* The limit for a program that only answers a question, and for one that changes or converts something */
+unsigned int command_query_ms(void);
+unsigned int command_change_ms(void);
 #define WORDS(...) ((const char *const[]){ __VA_ARGS__, NULL })
 /* What the program prints on standard output if it succeeds, without the last newline; otherwise NULL. The caller's to
  * free() */
@@ -344,6 +354,8 @@ static inline bool text_is(const char *a, const char *b)
 	return a != NULL && b != NULL && strcmp(a, b) == 0;
 }
 void texts_add_once(struct texts *list, const char *text);
+/* As texts_add_once(), for a list that may have some texts for each share */
+void kept_add_once(struct setup *s, const char *text);
 /* Adds one step for all that is in the list, if anything is */
 void plan_add_list(struct setup *s, const char *step, const struct texts *list);
 bool texts_have(const struct texts *list, const char *text);

@@ -8,7 +8,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 #include "daemon/cib/cib_graph.h"
+#include "lib/monotonic.h"
 #include "tools/common/run.h"
 
 /* False: the resource mounts nothing */
@@ -65,8 +67,7 @@ static struct setup_storage storage_of(struct setup *s, const char *path)
 			setup_refuse(s,
 				     "%s is not mounted on %s; run setup on the node that has %s",
 				     mount_point, s->node, found.resource->id);
-	} else if (found.resource == NULL && !mount_is_shared(m) &&
-		   strcmp(m->type, "lustre") != 0) {
+	} else if (found.resource == NULL && !mount_is_shared(m)) {
 		setup_refuse(
 		    s,
 		    "%s is on a local filesystem of %s (%s on %s); mount a cluster filesystem "
@@ -80,15 +81,37 @@ static struct setup_storage storage_of(struct setup *s, const char *path)
 	return found;
 }
 
-static int directory_test(const void *path)
+/* Prints an errno for each share's directory, as soon as it is known */
+static int directories_test(const void *arg)
 {
+	const struct setup *s = arg;
 	struct stat st;
 
-	if (stat(path, &st) != 0)
-		printf("%d", errno);
-	else
-		printf("%d", S_ISDIR(st.st_mode) ? 0 : ENOTDIR);
+	for (size_t i = 0; i < s->n_shares; i++)
+		(void)dprintf(STDOUT_FILENO, "%d\n",
+			      stat(s->share[i].path, &st) != 0 ? errno
+			      : S_ISDIR(st.st_mode)	       ? 0
+							       : ENOTDIR);
 	return 0;
+}
+
+/* An errno for each share; ETIMEDOUT from the first that does not answer. The caller frees the result. */
+static int *directories_errors(const struct setup *s)
+{
+	struct run r = run_start(directories_test, s);
+	int *errors = calloc(s->n_shares + 1, sizeof(*errors));
+	char *at;
+
+	if (errors == NULL)
+		abort();
+	(void)run_wait(&r, monotonic_ms() + command_query_ms());
+	run_end(&r);
+	at = r.output;
+	for (size_t i = 0; i < s->n_shares; i++)
+		errors[i] = at != NULL && at[strspn(at, "\n")] != '\0' ? (int)strtol(at, &at, 10)
+								      : ETIMEDOUT;
+	free(r.output);
+	return errors;
 }
 
 /* Prints EPERM unless it is a directory that only root can change */
@@ -120,7 +143,7 @@ static int root_file_test(const void *path)
 /* Runs one of the tests above, and returns the errno that it prints */
 static int path_error(int (*test)(const void *path), const char *path)
 {
-	struct run r = run_function(test, path, SETUP_COMMAND_MS);
+	struct run r = run_function(test, path, command_query_ms());
 	int error = r.output != NULL ? (int)strtol(r.output, NULL, 10) : ETIMEDOUT;
 
 	free(r.output);
@@ -129,20 +152,24 @@ static int path_error(int (*test)(const void *path), const char *path)
 
 static void directories_plan(struct setup *s)
 {
-	for (size_t i = 0; i < s->n_shares; i++) {
-		const char *path = s->share[i].path;
-		int error = path_error(directory_test, path);
+	int *errors = directories_errors(s);
 
-		if (error == ENOENT)
+	for (size_t i = 0; i < s->n_shares && (i == 0 || errors[i - 1] != ETIMEDOUT); i++) {
+		const struct setup_share *share = &s->share[i];
+
+		if (errors[i] == ENOENT && share->old != 0)
+			setup_refuse(
+			    s, "the path of [%s], %s, does not exist; create it, or delete the share",
+			    share->name, share->path);
+		else if (errors[i] == ENOENT)
 			texts_add(&s->plan,
 				  "create %s, where all users may write (mode 1777); restrict that "
 				  "later with chown and chmod",
-				  path);
-		else if (error != 0)
-			setup_refuse(s, "%s: %s", path, strerror(error));
-		if (error == ETIMEDOUT)
-			return;
+				  share->path);
+		else if (errors[i] != 0)
+			setup_refuse(s, "%s: %s", share->path, strerror(errors[i]));
 	}
+	free(errors);
 }
 
 /* The filesystem of a path that the cluster uses already, which need not be mounted here. Its mount_point is NULL if it
@@ -161,7 +188,7 @@ static struct setup_storage storage_used(const struct setup *s, const char *path
 	if (resource != NULL && strlen(mount_point) >= strlen(m->directory))
 		return (struct setup_storage){ cib_param(resource, "directory").text, m->type,
 					       m->source, resource, resource->clone_id == NULL };
-	if (mount_is_shared(m) || strcmp(m->type, "lustre") == 0)
+	if (mount_is_shared(m))
 		return (struct setup_storage){ m->directory, m->type, m->source, NULL, false };
 	return (struct setup_storage){ .mount_point = NULL };
 }
@@ -445,7 +472,7 @@ void storage_dependency_check(struct setup *s)
 
 int storage_make_directories(struct setup *s)
 {
-	int code = 0;
+	int *errors = directories_errors(s), code = 0;
 
 	if (s->makes_lock_directory) {
 		char *path = text_format("%s/" RECLOCK_DIRECTORY, s->base.mount_point);
@@ -454,11 +481,10 @@ int storage_make_directories(struct setup *s)
 		code = command_change(s, WORDS("mkdir", "-m", "0700", path), NULL);
 		free(path);
 	}
-	for (size_t i = 0; code == 0 && i < s->n_shares; i++) {
-		const char *path = s->share[i].path;
-
-		if (path_error(directory_test, path) == ENOENT)
-			code = command_change(s, WORDS("mkdir", "-p", "-m", "1777", path), NULL);
-	}
+	for (size_t i = 0; code == 0 && i < s->n_shares; i++)
+		if (errors[i] == ENOENT && s->share[i].old == 0)
+			code = command_change(s, WORDS("mkdir", "-p", "-m", "1777", s->share[i].path),
+					      NULL);
+	free(errors);
 	return code;
 }

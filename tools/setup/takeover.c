@@ -202,9 +202,10 @@ void takeover_read(struct setup *s)
 	const char *path = local_old_conf();
 	struct samba_config old, all = { .log = NULL };
 
-	if (samba_load(&old, path, SAMBA_CHANGED, SETUP_COMMAND_MS) &&
-	    samba_load(&all, path, SAMBA_ALL, SETUP_COMMAND_MS)) {
+	if (samba_load(&old, path, SAMBA_CHANGED, command_query_ms()) &&
+	    samba_load(&all, path, SAMBA_ALL, command_query_ms())) {
 		s->old = old.conf;
+		s->old_index = samba_index_make(&s->old);
 		s->old_log = text_copy(all.log);
 		old.conf = (struct smb_conf){ .text = NULL };
 		server_take(s, path, &all);

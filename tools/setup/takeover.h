@@ -22,9 +22,9 @@ const char *takeover_passdb(const struct setup *s);
 
 /* ---- takeover_proof.c; both do nothing without --take-over ---- */
 
-/* Imports that text, which has [global] and all of s->share, into a scratch registry, and compares the result with the
- * old server. A difference that a cluster needs is added to the plan; any other is a refusal. It needs s->storage. */
-void takeover_prove(struct setup *s, const char *registry);
+/* Compares what a scratch registry makes of [global] and all of s->share with the old server. A difference that a
+ * cluster needs is added to the plan; any other is a refusal. It needs s->storage. */
+void takeover_prove(struct setup *s, const struct smb_conf *cluster);
 /* The same comparison for the cluster's registry, before smbd is released. Returns 0, or the exit code */
 int takeover_prove_live(struct setup *s);
 
@@ -40,8 +40,8 @@ char *takeover_sid(const char *conf);
 void takeover_users_check(struct setup *s);
 /* Copies the users, with the groups, the SID and the permissions of all shares */
 int takeover_users(struct setup *s);
-/* Copies the permissions of one share, or of all if it is NULL. `net conf delshare` deletes them, and a share without
- * them grants all. So they have to be there before the share is, if smbd is running. */
-int takeover_share_permissions(struct setup *s, const char *share);
+/* Copies the permissions of all shares; in a finished cluster, of those that the registry lacks. `net conf delshare`
+ * deletes them, and a share without them grants all. So they have to be there before the share is, if smbd is running. */
+int takeover_share_permissions(struct setup *s);
 
 #endif

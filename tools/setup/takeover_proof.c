@@ -8,9 +8,7 @@
 #include "config.h"
 #include "takeover.h"
 
-#include <errno.h>
 #include <stdlib.h>
-#include <unistd.h>
 #include "daemon/samba/share_root.h"
 #include "tools/check/smbd.h"
 #include "tools/common/name.h"
@@ -18,7 +16,6 @@
 #include "tools/smb_conf/load.h"
 
 #define MOST_REFUSALS 20		      /* for differences */
-#define LOAD_MS	      (10 * SETUP_COMMAND_MS) /* the registry is slow with thousands of shares */
 
 /* ---- differences ---- */
 
@@ -55,13 +52,6 @@ static bool is_root_only(const struct samba_difference *d)
 	return d->after != NULL && strcmp(d->after, ".") == 0;
 }
 
-static bool adds_words(const struct samba_difference *d)
-{
-	return d->before == NULL ||
-	       (d->after != NULL && strncmp(d->after, d->before, strlen(d->before)) == 0 &&
-		d->after[strlen(d->before)] == ' ');
-}
-
 static bool is_off(const struct samba_difference *d)
 {
 	return text_is(d->after, "No");
@@ -79,7 +69,6 @@ static const struct {
 } cluster_changes[] = {
 	{ "vfs objects", adds_fileid, "gets fileid" },
 	{ "fileid:algorithm", is_new, "is set" },
-	{ SHARE_MOUNTS_SETTING, adds_words, "gets the share's mounts" },
 	{ "getwd cache", is_off, "is turned off" },
 	{ MULTICHANNEL, is_off, "is turned off" },
 	{ SHARE_ROOT_SETTING, is_root_only, "is set" },
@@ -200,14 +189,6 @@ static void files_check(struct setup *s, const struct smb_conf *old)
 {
 	map_check(s, old, "username map");
 	map_check(s, old, "username map script");
-	for (const struct setup_share *share = s->share; share < s->share + s->n_shares; share++) {
-		/* setup would create it, for all users to write */
-		if (share->old != 0 && access(share->path, F_OK) != 0 && errno == ENOENT)
-			setup_refuse(
-			    s,
-			    "the path of [%s], %s, does not exist; create it, or delete the share",
-			    share->name, share->path);
-	}
 }
 
 /* ---- the proofs ---- */
@@ -231,7 +212,7 @@ static void left_out_plan(struct setup *s, const struct smb_conf *old)
 /* Whether *old is loaded, and has the sections of s->old. It is the caller's until samba_config_free(). */
 static bool old_load(struct setup *s, struct samba_config *old)
 {
-	if (!samba_load(old, local_old_conf(), SAMBA_ALL, LOAD_MS))
+	if (!samba_load(old, local_old_conf(), SAMBA_ALL, command_change_ms()))
 		setup_refuse(s, "cannot load %s: %s", local_old_conf(), old->failure);
 	else if (old->conf.n_sections != s->old.n_sections)
 		setup_refuse(s, "%s has changed while setup was running", local_old_conf());
@@ -240,21 +221,14 @@ static bool old_load(struct setup *s, struct samba_config *old)
 	return false;
 }
 
-void takeover_prove(struct setup *s, const char *registry)
+void takeover_prove(struct setup *s, const struct smb_conf *cluster)
 {
-	struct samba_config old, cluster;
+	struct samba_config old;
 
-	if (s->old.n_sections == 0)
-		return;
 	if (old_load(s, &old)) {
 		files_check(s, &old.conf);
 		left_out_plan(s, &old.conf);
-		if (samba_load_imported(&cluster, registry, LOAD_MS))
-			configs_compare(s, &old.conf, &cluster.conf, false);
-		else
-			setup_refuse(s, "a trial of the new configuration has failed: %s",
-				     cluster.failure);
-		samba_config_free(&cluster);
+		configs_compare(s, &old.conf, cluster, false);
 	}
 	samba_config_free(&old);
 }
@@ -263,7 +237,7 @@ static void live_compare(struct setup *s, const struct smb_conf *old)
 {
 	struct samba_config cluster;
 
-	if (samba_load(&cluster, SMB_CONF_PATH, SAMBA_ALL, LOAD_MS)) {
+	if (samba_load(&cluster, SMB_CONF_PATH, SAMBA_ALL, command_change_ms())) {
 		struct samba_line line = { .rest = cluster.log };
 
 		configs_compare(s, old, &cluster.conf, true);

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <tdb.h>
 #include "lib/cotdb.h"
-#include "tools/common/name.h"
 
 #define PASSDB		 "passdb.tdb"
 #define PASSDB_DIRECTORY "private dir"
@@ -27,7 +26,7 @@ static const struct {
 
 struct copy {
 	struct cotdb_transaction *transaction;
-	const char *share; /* only its permissions are copied; NULL: all records */
+	const struct setup *only_new; /* only the permissions of the shares that it adds are copied; NULL: all records */
 	int error;
 };
 
@@ -42,12 +41,19 @@ static const char *share_of(TDB_DATA key)
 		   : NULL;
 }
 
+/* share may be NULL */
+static bool is_added(const struct setup *s, const char *share)
+{
+	return share != NULL && samba_index_find(&s->old_index, share) != 0 &&
+	       samba_index_find(&s->registry.own_index, share) == 0;
+}
+
 static int record_copy(struct tdb_context *from, TDB_DATA key, TDB_DATA data, void *arg)
 {
 	struct copy *c = arg;
 
 	(void)from;
-	if (c->share != NULL && (share_of(key) == NULL || !name_equal(share_of(key), c->share)))
+	if (c->only_new != NULL && !is_added(c->only_new, share_of(key)))
 		return 0;
 	c->error = cotdb_transaction_store(
 	    c->transaction, (struct cotdb_key){ key.dptr, key.dsize }, data.dptr, data.dsize);
@@ -101,7 +107,7 @@ static int users_compare(struct setup *s, const char *path)
 
 	if (c.old == NULL && errno != ENOENT)
 		return -errno;
-	if ((error = cotdb_connect(&h, s->t->client_socket, (int)SETUP_COMMAND_MS)) == 0) {
+	if ((error = cotdb_connect(&h, s->t->client_socket, (int)command_query_ms())) == 0) {
 		if ((error = cotdb_attach(h, PASSDB, COTDB_DB_PERSISTENT, &db)) == 0)
 			error = cotdb_each(db, user_compare, &c);
 		cotdb_close(h);
@@ -169,7 +175,7 @@ static void permissions_check(struct setup *s)
 	struct cotdb *h;
 
 	if (p.old != NULL) {
-		if ((error = cotdb_connect(&h, s->t->client_socket, (int)SETUP_COMMAND_MS)) == 0) {
+		if ((error = cotdb_connect(&h, s->t->client_socket, (int)command_query_ms())) == 0) {
 			if ((error = cotdb_attach(h, SHARE_INFO, COTDB_DB_PERSISTENT, &db)) == 0)
 				error = cotdb_each(db, permissions_compare, &p);
 			cotdb_close(h);
@@ -206,10 +212,10 @@ void takeover_users_check(struct setup *s)
 }
 
 /* Returns 0 or -errno */
-static int database_copy(struct cotdb *h, const char *name, const char *path, const char *share)
+static int database_copy(struct cotdb *h, const char *name, const char *path, const struct setup *only_new)
 {
 	struct tdb_context *from = tdb_open(path, 0, TDB_DEFAULT, O_RDONLY, 0);
-	struct copy c = { .share = share };
+	struct copy c = { .only_new = only_new };
 	struct cotdb_db *db;
 	int error;
 
@@ -226,16 +232,16 @@ static int database_copy(struct cotdb *h, const char *name, const char *path, co
 	return error;
 }
 
-static int database_take(struct setup *s, const char *name, const char *setting, const char *share)
+static int database_take(struct setup *s, const char *name, const char *setting)
 {
 	struct cotdb *h;
-	int code = 0, error = cotdb_connect(&h, s->t->client_socket, (int)SETUP_COMMAND_MS);
+	int code = 0, error = cotdb_connect(&h, s->t->client_socket, (int)command_query_ms());
 	char *path;
 
 	if (error != 0)
 		return tool_fail_errno(s->t, error, s->t->client_socket);
 	path = database_path(s, name, setting);
-	error = path != NULL ? database_copy(h, name, path, share) : -EINVAL;
+	error = path != NULL ? database_copy(h, name, path, s->stage == SETUP_DONE ? s : NULL) : -EINVAL;
 	if (error != 0)
 		code = tool_fail(s->t, TOOL_EXIT_FAILED, "cannot copy %s: %s",
 				 path != NULL ? path : name, strerror(-error));
@@ -244,9 +250,9 @@ static int database_take(struct setup *s, const char *name, const char *setting,
 	return code;
 }
 
-int takeover_share_permissions(struct setup *s, const char *share)
+int takeover_share_permissions(struct setup *s)
 {
-	return database_take(s, SHARE_INFO, STATE_DIRECTORY, share);
+	return s->is_takeover ? database_take(s, SHARE_INFO, STATE_DIRECTORY) : 0;
 }
 
 char *takeover_sid(const char *conf)
@@ -278,11 +284,11 @@ int takeover_users(struct setup *s)
 
 	if (!s->is_takeover)
 		return 0;
-	if ((code = takeover_share_permissions(s, NULL)) != 0 || s->has_old_users)
+	if ((code = takeover_share_permissions(s)) != 0 || s->has_old_users)
 		return code;
 	code = sid_take(s);
 	for (size_t i = 0; code == 0 && i < sizeof(databases) / sizeof(databases[0]); i++)
-		code = database_take(s, databases[i].name, databases[i].directory, NULL);
+		code = database_take(s, databases[i].name, databases[i].directory);
 	if (code == 0)
 		report_step(s, "the users are copied");
 	return code;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * unfinished.c: from its first change to its last, a run keeps its command in a cluster property, for `cotdb health`.
- * The next run does not go by it, but by what it finds.
+ * The next run does not go by it, but by what it finds. Setup's properties have a set of their own, which release 0.5
+ * deletes as a whole at the end of a run.
  */
 #include "config.h"
 #include "setup.h"
@@ -10,6 +11,7 @@
 
 #define PROPERTY      "cotdb-setup-unfinished"
 #define SET	      "cotdb-setup"
+#define SET_PATH "/cib/configuration/crm_config/cluster_property_set[@id='" SET "']"
 #define COMMAND_BYTES 400
 
 static const char *command_noted(const struct setup *s)
@@ -56,24 +58,26 @@ void unfinished_find(struct setup *s)
 	free(own);
 }
 
+int property_set(struct setup *s, const char *name, const char *value)
+{
+	return command_change(s,
+			      WORDS("crm_attribute", "--type", "crm_config", "--set-name", SET,
+				    "--name", name, "--update", value),
+			      NULL);
+}
+
 int unfinished_begin(struct setup *s)
 {
 	char *command = command_own(s);
-	int code = 0;
+	int code = text_is(command_noted(s), command) ? 0 : property_set(s, PROPERTY, command);
 
-	if (!text_is(command_noted(s), command))
-		code = command_change(s,
-				      WORDS("crm_attribute", "--type", "crm_config", "--set-name",
-					    SET, "--name", PROPERTY, "--update", command),
-				      NULL);
 	free(command);
 	return code;
 }
 
 int unfinished_end(struct setup *s)
 {
-	static const char xpath[] =
-	    "/cib/configuration/crm_config/cluster_property_set[@id='" SET "']";
+	const char *xpath = s->is_undo ? SET_PATH : SET_PATH "/nvpair[@name='" PROPERTY "']";
 
 	return command_change(s, WORDS("cibadmin", "--delete-all", "--force", "--xpath", xpath),
 			      NULL);

@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "tools/common/name.h"
+#include "index.h"
 #include "tools/common/text_list.h"
 
 struct comparison {
@@ -14,32 +14,6 @@ struct comparison {
 	void (*found)(const struct samba_difference *difference, void *arg);
 	void *arg;
 };
-
-struct entry {
-	char *key;
-	size_t section;
-};
-
-static int entry_compare(const void *a, const void *b)
-{
-	return strcmp(((const struct entry *)a)->key, ((const struct entry *)b)->key);
-}
-
-/* The sections in the order of their names, with [global] first. The caller frees it, and each key. */
-static struct entry *entries_sort(const struct smb_conf *conf)
-{
-	struct entry *all = calloc(conf->n_sections, sizeof(*all));
-
-	if (all == NULL)
-		abort();
-	for (size_t i = 0; i < conf->n_sections; i++) {
-		const char *name = i > 0 ? conf->sections[i].name : "";
-
-		all[i] = (struct entry){ name_folded(slice_of(name, strlen(name))), i };
-	}
-	qsort(all, conf->n_sections, sizeof(*all), entry_compare);
-	return all;
-}
 
 static void setting_compare(const struct comparison *c, struct samba_difference d, const char *name)
 {
@@ -72,32 +46,30 @@ void samba_compare(const struct smb_conf *before, const struct smb_conf *after,
 		   void (*found)(const struct samba_difference *difference, void *arg), void *arg)
 {
 	const struct comparison c = { before, after, is_after_registry, found, arg };
-	struct entry *b = entries_sort(before), *a = entries_sort(after);
+	struct samba_index b = samba_index_make(before), a = samba_index_make(after);
 
 	for (size_t i = 0, k = 0; i < before->n_sections || k < after->n_sections;) {
 		const int order = i == before->n_sections  ? 1
 				  : k == after->n_sections ? -1
-							   : entry_compare(&b[i], &a[k]);
+							   : strcmp(b.of[i].key, a.of[k].key);
 		struct samba_difference d = { .section_before = SAMBA_NO_SECTION,
 					      .section_after = SAMBA_NO_SECTION };
 
 		if (order >= 0) {
-			d.section_after = a[k].section;
+			d.section_after = a.of[k++].section;
 			d.section = after->sections[d.section_after].name;
-			free(a[k++].key);
 		}
 		if (order <= 0) {
-			d.section_before = b[i].section;
+			d.section_before = b.of[i++].section;
 			d.section = before->sections[d.section_before].name;
-			free(b[i++].key);
 		}
 		if (order == 0)
 			section_compare(&c, d);
 		else
 			found(&d, arg);
 	}
-	free(a);
-	free(b);
+	samba_index_free(&a);
+	samba_index_free(&b);
 }
 
 char *samba_value_text(const char *value)

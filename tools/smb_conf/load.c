@@ -15,15 +15,17 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <tdb.h>
 #include <unistd.h>
 #include "lib/fd.h"
-#include "tools/common/name.h"
 #include "tools/common/run.h"
 #include "tools/common/text_list.h"
 
 #define GLOBAL	   "[global]\n"
 #define NO_CLUSTER "--option=clustering=no"
 #define LOG_LEVEL  "\tlog level = "
+
+static const char *const no_cluster[] = { NO_CLUSTER, NULL };
 
 /* ---- the log ---- */
 
@@ -123,11 +125,11 @@ static char *program_run(struct samba_config *c, const char *const *argv, bool h
 	return NULL;
 }
 
-/* option: one more for testparm, or NULL */
+/* options: at most two more for testparm, up to a NULL; or NULL */
 static bool testparm_run(struct samba_config *c, const char *path, enum samba_detail detail,
-			 const char *option, unsigned int timeout_ms)
+			 const char *const *options, unsigned int timeout_ms)
 {
-	const char *argv[9] = SMB_TESTPARM(path);
+	const char *argv[10] = SMB_TESTPARM(path);
 	size_t n = 0;
 	char *output;
 
@@ -135,7 +137,8 @@ static bool testparm_run(struct samba_config *c, const char *path, enum samba_de
 		n++;
 	if (detail != SAMBA_PRINTED)
 		argv[n++] = "--verbose";
-	argv[n] = option;
+	while (options != NULL && *options != NULL)
+		argv[n++] = *options++;
 	if ((output = program_run(c, argv, true, timeout_ms)) == NULL)
 		return false;
 	if (smb_conf_parse(with_log_level(output, c->log), &c->conf) != 0)
@@ -172,12 +175,11 @@ bool samba_load(struct samba_config *c, const char *path, enum samba_detail deta
 	return c->failure == NULL;
 }
 
-size_t samba_section_find(const struct smb_conf *conf, const char *name)
+void samba_section_print(FILE *out, const struct smb_section *section)
 {
-	for (size_t i = 1; i < conf->n_sections; i++)
-		if (name_equal(conf->sections[i].name, name))
-			return i;
-	return 0;
+	fprintf(out, "[%s]\n", section->name);
+	for (size_t i = 0; i < section->n; i++)
+		fprintf(out, "\t%s = %s\n", section->settings[i].name, section->settings[i].value);
 }
 
 void samba_config_free(struct samba_config *c)
@@ -244,33 +246,85 @@ bool samba_load_text(struct samba_config *c, const char *text, bool has_daemon,
 		return false;
 	path = scratch_write(c, directory, "smb.conf", text);
 	if (c->failure == NULL)
-		(void)testparm_run(c, path, SAMBA_ALL, has_daemon ? NULL : NO_CLUSTER, timeout_ms);
+		(void)testparm_run(c, path, SAMBA_ALL, has_daemon ? NULL : no_cluster, timeout_ms);
 	free(path);
 	scratch_remove(directory);
 	return c->failure == NULL;
 }
 
-bool samba_load_imported(struct samba_config *c, const char *text, unsigned int timeout_ms)
+/* Imports the text into a registry in that directory. Returns the path of a smb.conf that reads it; the caller's to
+ * free(). If that fails, c->failure is set. */
+static char *scratch_import(struct samba_config *c, const char *directory, const char *text,
+			    unsigned int timeout_ms)
 {
-	char *directory = scratch_make(c), *conf, *path, *import;
-
-	if (directory == NULL)
-		return false;
-	conf = text_format(GLOBAL "state directory = %s\nlock directory = %s\nprivate dir = %s\n"
+	char *conf = text_format(GLOBAL "state directory = %s\nlock directory = %s\nprivate dir = %s\n"
 				  "cache directory = %s\ninclude = registry\n",
 			   directory, directory, directory, directory);
-	path = scratch_write(c, directory, "smb.conf", conf);
-	import = scratch_write(c, directory, "import.conf", text);
+	char *path = scratch_write(c, directory, "smb.conf", conf);
+	char *import = scratch_write(c, directory, "import.conf", text);
+
 	if (c->failure == NULL)
 		free(program_run(c,
 				 (const char *const[]){ "net", "--configfile", path, "conf",
 							"import", import, NULL },
 				 false, timeout_ms));
-	if (c->failure == NULL)
-		(void)testparm_run(c, path, SAMBA_ALL, NO_CLUSTER, timeout_ms);
 	free(import);
-	free(path);
 	free(conf);
+	return path;
+}
+
+bool samba_load_imported(struct samba_config *c, const char *text, unsigned int timeout_ms)
+{
+	char *directory = scratch_make(c), *path;
+
+	if (directory == NULL)
+		return false;
+	path = scratch_import(c, directory, text, timeout_ms);
+	if (c->failure == NULL)
+		(void)testparm_run(c, path, SAMBA_ALL, no_cluster, timeout_ms);
+	free(path);
 	scratch_remove(directory);
 	return c->failure == NULL;
+}
+
+bool samba_load_with_registry(struct samba_config *c, const char *conf,
+			      int (*fill)(const char *path, void *arg), void *arg,
+			      unsigned int timeout_ms)
+{
+	char *directory = scratch_make(c), *path, *option;
+	int rc;
+
+	if (directory == NULL)
+		return false;
+	path = text_format("%s/registry.tdb", directory);
+	option = text_format("--option=state directory=%s", directory);
+	if ((rc = fill(path, arg)) != 0)
+		c->failure = text_format("cannot write %s: %s", path, strerror(-rc));
+	else
+		(void)testparm_run(c, conf, SAMBA_ALL,
+				   (const char *const[]){ NO_CLUSTER, option, NULL }, timeout_ms);
+	free(option);
+	free(path);
+	scratch_remove(directory);
+	return c->failure == NULL;
+}
+
+struct tdb_context *samba_registry_make(const char *text, unsigned int timeout_ms, char **failure)
+{
+	struct tdb_context *registry = NULL;
+	struct samba_config c;
+	char *directory = scratch_make(&c);
+
+	if (directory != NULL) {
+		char *path = text_format("%s/registry.tdb", directory);
+
+		free(scratch_import(&c, directory, text, timeout_ms));
+		if (c.failure == NULL &&
+		    (registry = tdb_open(path, 0, TDB_DEFAULT, O_RDONLY, 0)) == NULL)
+			c.failure = text_format("cannot open %s: %s", path, strerror(errno));
+		free(path);
+		scratch_remove(directory);
+	}
+	*failure = c.failure;
+	return registry;
 }

@@ -3,7 +3,8 @@
 #ifndef COTDB_SAMBA_LOAD_H
 #define COTDB_SAMBA_LOAD_H
 
-#include "daemon/samba/smb_conf.h"
+#include <stdio.h>
+#include "index.h"
 
 struct samba_config {
 	struct smb_conf conf;
@@ -30,9 +31,19 @@ bool samba_load_text(struct samba_config *c, const char *text, bool has_daemon,
 		     unsigned int timeout_ms);
 /* The same after `net conf import`. Samba's directories are then temporary ones, and clustering is off. */
 bool samba_load_imported(struct samba_config *c, const char *text, unsigned int timeout_ms);
+/* Loads that smb.conf without clustering. fill() first puts a registry.tdb at the path that it is given, and returns 0 or
+ * -errno. */
+bool samba_load_with_registry(struct samba_config *c, const char *conf,
+			      int (*fill)(const char *path, void *arg), void *arg,
+			      unsigned int timeout_ms);
 void samba_config_free(struct samba_config *c);
-/* The share with that name; 0: there is none */
-size_t samba_section_find(const struct smb_conf *conf, const char *name);
+/* Prints a section as testparm does */
+void samba_section_print(FILE *out, const struct smb_section *section);
+
+struct tdb_context;
+/* A registry of its own, into which `net conf import` has put that text; the caller's to close. Without one, *failure
+ * says why, and is the caller's to free(). */
+struct tdb_context *samba_registry_make(const char *text, unsigned int timeout_ms, char **failure);
 
 /* A line of the configuration; the texts are cut to fit */
 struct samba_line {

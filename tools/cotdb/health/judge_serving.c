@@ -186,8 +186,7 @@ static void awaited_mount_judge(struct judge *j, const struct node *n, enum prob
 		.affected = which == PROBLEM_SHARE_UNUSABLE
 				? "users who connect to it on these nodes wait"
 				: NULL,
-		.advice = "repair or detach that mount; to prevent this, list the share's own "
-			  "mounts in 'fileid:mntdir allow' (see filesystems.md)",
+		.advice = "repair that mount, or detach it with umount --lazy",
 	};
 
 	if (awaited != NULL)
