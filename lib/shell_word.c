@@ -38,7 +38,7 @@ static struct shell_word word_make(const char *prefix, const char *name)
 
 	for (; *name != '\0'; name++) {
 		if ((size_t)(to - w.text) + ESCAPE_LEN + sizeof("'") > sizeof(w.text))
-			return (struct shell_word){ "NAME" };
+			return (struct shell_word){ SHELL_WORD_MISSING };
 		to = byte_put(to, (unsigned char)*name, has_escapes);
 	}
 	if (!is_plain)

@@ -51,10 +51,11 @@ void serving_facts_free(struct serving_facts *f);
 #define SERVING_NAME_SIZE 256
 #define SERVING_WHY_SIZE  64
 /* The names of the tests that are not about a mount */
-#define SERVING_SOCKET	"socket"
-#define SERVING_SHARES	"shares"
-#define SERVING_CONNECT "connect"
-#define SERVING_DOMAIN	"domain"
+#define SERVING_SOCKET	 "socket"
+#define SERVING_SHARES	 "shares"
+#define SERVING_CONNECT	 "connect"
+#define SERVING_DOMAIN	 "domain"
+#define SERVING_ACCOUNTS "accounts"
 
 enum serving_result { SERVING_UNKNOWN, SERVING_WORKS, SERVING_FAILS };
 

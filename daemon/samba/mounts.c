@@ -243,10 +243,9 @@ const struct mount *mounts_find(const struct mounts *m, const char *path)
 
 bool mount_is_shared(const struct mount *m)
 {
-	static const char *const types[] = {
-		"gfs2", "ocfs2", "ceph", "fuse", "fuse.*", "nfs",
-		"nfs4", "cifs",	 "smb3", "gpfs", "beegfs", "virtiofs", "lustre"
-	};
+	static const char *const types[] = { "gfs2",   "ocfs2",	   "ceph",  "fuse", "fuse.*",
+					     "nfs",    "nfs4",	   "cifs",  "smb3", "gpfs",
+					     "beegfs", "virtiofs", "lustre" };
 
 	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++)
 		if (fnmatch(types[i], m->type, 0) == 0)

@@ -107,6 +107,18 @@ enum share_reach share_path(const struct smb_conf *conf, size_t section, char pa
 	return path[0] != '\0' ? SHARE_PARENT : SHARE_VARIABLES;
 }
 
+const char *share_below_home(const struct smb_conf *conf, size_t section)
+{
+	const char *text = smb_conf_text(conf, section, "path", "");
+	char path[PATH_MAX];
+	const enum share_reach reach = share_path(conf, section, path);
+
+	text += strspn(text, "\"");
+	if (reach == SHARE_HOMES)
+		return "";
+	return reach == SHARE_VARIABLES && strncmp(text, "%H", 2) == 0 ? text + 2 : NULL;
+}
+
 /* ---- file ids ---- */
 
 const char *share_fileid_algorithm(const struct smb_conf *conf, size_t section)

@@ -29,6 +29,8 @@ bool share_has_files(const struct smb_conf *conf, size_t section);
 bool share_is_writable(const struct smb_conf *conf, size_t section);
 /* Sets path to the share's absolute but unresolved path, or to "" */
 enum share_reach share_path(const struct smb_conf *conf, size_t section, char path[PATH_MAX]);
+/* What follows the user's home directory in the share's path, lent from conf; NULL: the path does not begin with one */
+const char *share_below_home(const struct smb_conf *conf, size_t section);
 /* Takes off the quotes, and replaces %h, and %S if there is a share. Returns whether no other variable is left; if one
  * is, the text ends before it. */
 bool smb_text_expand(const char *text, const char *share, char expanded[PATH_MAX]);

@@ -9,6 +9,8 @@
 #define SMB_CONF_PATH "/etc/samba/smb.conf"
 /* Where `cotdb setup` keeps the file that it has replaced */
 #define SMB_CONF_BEFORE SMB_CONF_PATH ".before-cotdb"
+/* The setting in [global] with the SID that the server is meant to have */
+#define SMB_SID_SETTING "cotdb:sid"
 
 struct smb_setting {
 	const char *name, *value;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * accounts.c: the SID that goes with the server's name, and the uid of each user in passdb.tdb.
+ * accounts.c: the SID that goes with the server's name, and this node's Unix accounts for Samba's users and groups.
  *
  * A job reads this node's files of the databases without locks, so it holds up nobody. A commit at that moment changes
  * their version, and they are read again. `net getlocalsid` is of no use here: it stores a SID if there is none.
@@ -11,17 +11,16 @@
 #include <ctype.h>
 #include <fcntl.h>
 #include <inttypes.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <tdb.h>
 #include "lib/protocol.h"
 
-#define USER_PREFIX "USER_"
-#define USER_SIZE   256
-#define USERS_BYTES (128U << 10)
-#define LOOKUPS_MAX 200U /* of names that /etc/passwd lacks */
+#define LOOKUPS_MAX 200U
+/* While the comparison with the other nodes is open, it is repeated after this time, or this multiple of its CPU time */
+#define AGAIN_MS    4000U
+#define AGAIN_TIMES 200U
 
 struct tdb_context *accounts_database_open(const struct watch *w, const char *name)
 {
@@ -68,76 +67,108 @@ bool accounts_sid_read(const struct watch *w, const char *name, char text[SID_TE
 	return is_there;
 }
 
-struct users {
-	json *local; /* all of /etc/passwd: getpwnam() would read it once for each user */
-	json *uids;
-	size_t bytes, lookups, omitted;
-};
-
-/* Reads /etc/passwd, with the names in lower case like the keys of passdb.tdb */
-static void passwd_read(json *local)
+bool accounts_scope_read(const struct watch *w, json *scope)
 {
-	FILE *f = fopen("/etc/passwd", "re");
-	const struct passwd *p;
+	static const char *const names[] = { "passdb.tdb", "group_mapping.tdb", "share_info.tdb" };
 
-	while (f != NULL && (p = fgetpwent(f)) != NULL) {
-		for (char *c = p->pw_name; *c != '\0'; c++)
-			*c = (char)tolower((unsigned char)*c);
-		if (!json_object_object_get_ex(local, p->pw_name, NULL))
-			add_number(local, p->pw_name, p->pw_uid);
+	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+		struct tdb_context *tdb = accounts_database_open(w, names[i]);
+		const bool is_read =
+		    tdb == NULL || account_scope_add_database(scope, tdb, CTDB_RECORD_HEADER_SIZE);
+
+		if (tdb != NULL)
+			(void)tdb_close(tdb);
+		if (!is_read) {
+			fprintf(stderr, "cannot read %s\n", names[i]);
+			return false;
+		}
 	}
-	if (f != NULL)
-		(void)fclose(f);
+	account_scope_add_config(scope, &w->conf);
+	return true;
 }
 
-static int user_add(struct tdb_context *tdb, TDB_DATA key, TDB_DATA record, void *arg)
+/* Adds what this node has found out by itself, so that a node whose smbd does not run can go by it */
+static void scope_publish(const struct watch *w, json *scope, json *to)
 {
-	const size_t prefix = strlen(USER_PREFIX);
-	struct users *u = arg;
-	const struct passwd *p;
-	char name[USER_SIZE];
-	json *uid;
+	json *own = account_scope_new();
 
-	(void)tdb;
-	/* A deleted record keeps its header */
-	if (key.dsize <= prefix || key.dsize >= USER_SIZE ||
-	    record.dsize <= CTDB_RECORD_HEADER_SIZE || memcmp(key.dptr, USER_PREFIX, prefix) != 0)
-		return 0;
-	(void)snprintf(name, sizeof(name), "%.*s", (int)(key.dsize - prefix), key.dptr + prefix);
-	uid = json_object_object_get(u->local, name);
-	u->bytes += strlen(name) + 14;
-	if (u->bytes > USERS_BYTES || (uid == NULL && u->lookups++ >= LOOKUPS_MAX))
-		u->omitted++;
-	else if (uid == NULL && (p = getpwnam(name)) != NULL)
-		add_number(u->uids, name, p->pw_uid);
-	else
-		json_object_object_add(u->uids, name, json_object_get(uid));
-	return 0;
+	account_scope_merge(own, scope);
+	json_object_object_del(own, "users");
+	json_object_object_del(own, "forced");
+	json_object_object_add(to, "scope", w->conf.n_sections > 0 ? json_object_get(own) : NULL);
+	json_object_put(own);
+}
+
+static void sids_add(const struct watch *w, json *to)
+{
+	const bool is_read = w->conf.n_sections > 0;
+	char sid[SID_TEXT_SIZE];
+
+	add_text(to, "sid",
+		 is_read && accounts_sid_read(w, config_netbios_name(w), sid) ? sid : NULL);
+	add_text(to, "expected_sid",
+		 is_read ? smb_conf_text(&w->conf, 0, SMB_SID_SETTING, NULL) : NULL);
 }
 
 static int accounts_print(void *arg)
 {
-	struct users u = { .local = json_object_new_object(), .uids = json_object_new_object() };
-	struct tdb_context *tdb = accounts_database_open(arg, "passdb.tdb");
-	json *to = json_object_new_object();
-	char sid[SID_TEXT_SIZE];
+	static const struct account_source here = { account_source_here, NULL, LOOKUPS_MAX };
+	const struct watch *w = arg;
+	json *to = json_object_new_object(), *scope = account_scope_new(), *table = NULL;
+	struct account_peers peers = { .facts = NULL };
+	int code = 1;
 
-	add_text(to, "sid", accounts_sid_read(arg, config_netbios_name(arg), sid) ? sid : NULL);
-	passwd_read(u.local);
-	if (tdb != NULL && tdb_traverse_read(tdb, user_add, &u) < 0) {
-		fprintf(stderr, "cannot read passdb.tdb\n");
-		return 1;
+	sids_add(w, to);
+	if (accounts_scope_read(w, scope)) {
+		account_scope_merge(scope, field(w->directories_json, "scope"));
+		scope_publish(w, scope, to);
+		account_peers_ask(w, &peers);
+		FOR_EACH_IN (facts, peers.facts)
+			account_scope_merge(scope, field(facts, "scope"));
+		if ((table = account_table_read(&here, scope)) == NULL)
+			fprintf(stderr, "cannot read /etc/passwd or /etc/group\n");
 	}
-	json_object_object_add(to, "users", u.uids);
-	add_number(to, "users_omitted", u.omitted);
-	return fputs(json_object_to_json_string(to), stdout) < 0;
+	if (table != NULL) {
+		account_table_pack(table, scope, to);
+		json_object_object_add(to, "agreement", agreement_judge(w, table, scope, &peers));
+		code = fputs(json_object_to_json_string(to), stdout) < 0;
+	}
+	json_object_put(peers.facts);
+	json_object_put(table);
+	json_object_put(scope);
+	json_object_put(to);
+	return code;
 }
 
+static bool have_changed(json *before, json *now, const char *name)
+{
+	return !json_object_equal(field(before, name), field(now, name));
+}
+
+static void accounts_take(struct watch *w)
+{
+	const uint64_t pause_ms = AGAIN_TIMES * w->accounts.job.cpu_ms;
+	json *before = json_object_get(w->accounts_json);
+
+	task_take_json(w, &w->accounts, &w->accounts_json, PART_ACCOUNTS);
+	if (field_bool(w->accounts_json, "agreement.is_open", false))
+		w->accounts.due_ms = w->now_ms + (pause_ms > AGAIN_MS ? pause_ms : AGAIN_MS);
+	if (have_changed(before, w->accounts_json, "users") ||
+	    have_changed(before, w->accounts_json, "user_details") ||
+	    have_changed(before, w->accounts_json, "groups"))
+		task_request(&w->directories, w->now_ms);
+	if (report_accounts_excess(w) > 0)
+		watch_changed(w, PART_SHARES);
+	changes_note_sid(w, field_text(w->accounts_json, "sid", NULL));
+	json_object_put(before);
+}
+
+/* A node whose smbd is stopped takes part, so that it is compared before it serves */
 void accounts_settle(struct watch *w)
 {
 	if (task_has_ended(&w->accounts, w->now_ms))
-		task_take_json(w, &w->accounts, &w->accounts_json, PART_ACCOUNTS);
-	if (w->conf.n_sections > 0)
+		accounts_take(w);
+	if (w->conf.n_sections > 0 || (w->smbd == SMBD_STOPPED && w->is_active))
 		task_start_if_due(&w->accounts, accounts_print, w, w->now_ms);
 }
 

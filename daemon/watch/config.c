@@ -26,16 +26,16 @@
 #define STAMP_EVERY_S 2U
 #define STAMP_ROUNDS  5U /* in one job */
 
-static void stamp_print(FILE *to, const char *path)
+static void stamp_print(FILE *to, const char *path, char end)
 {
 	struct stat st = { 0 };
 
 	(void)stat(path, &st);
-	fprintf(to, "%jx %jx %jx.%lx\n", (uintmax_t)st.st_ino, (uintmax_t)st.st_size,
-		(uintmax_t)st.st_ctim.tv_sec, (unsigned long)st.st_ctim.tv_nsec);
+	fprintf(to, "%jx %jx %jx.%lx%c", (uintmax_t)st.st_ino, (uintmax_t)st.st_size,
+		(uintmax_t)st.st_ctim.tv_sec, (unsigned long)st.st_ctim.tv_nsec, end);
 }
 
-/* The caller's to free */
+/* The first line is for the Unix accounts. The caller's to free. */
 static char *stamps_read(const struct watch *w)
 {
 	char *text = NULL;
@@ -44,10 +44,11 @@ static char *stamps_read(const struct watch *w)
 
 	if (to == NULL)
 		abort();
-	stamp_print(to, "/etc/passwd");
-	stamp_print(to, w->config_path);
+	stamp_print(to, "/etc/passwd", ' ');
+	stamp_print(to, "/etc/group", '\n');
+	stamp_print(to, w->config_path, '\n');
 	FOR_EACH_MEMBER (file, w->files)
-		stamp_print(to, member_name(file));
+		stamp_print(to, member_name(file), '\n');
 	if (fclose(to) != 0)
 		abort();
 	return text;
@@ -142,6 +143,7 @@ int config_take(struct watch *w, char *dump, char *log)
 	w->log = log;
 	files_note(w);
 	if (rc == 0 && (w->dump == NULL || strcmp(w->dump, dump) != 0)) {
+		changes_note_config(w, &conf);
 		conf_replace(w, &conf, dump);
 		return 0;
 	}

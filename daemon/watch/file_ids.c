@@ -291,15 +291,6 @@ static int file_ids_print(void *arg)
 	return rc;
 }
 
-/* The job keeps off storage that the probes have not found working */
-static bool are_probed(const struct watch *w)
-{
-	for (size_t i = 0; i < w->n_shares; i++)
-		if (share_state(&w->shares[i]) == STATE_UNTESTED)
-			return false;
-	return w->conf.n_sections > 0;
-}
-
 void file_ids_settle(struct watch *w)
 {
 	if (w->smbd != SMBD_STARTED) {
@@ -311,7 +302,7 @@ void file_ids_settle(struct watch *w)
 	}
 	if (task_has_ended(&w->file_ids, w->now_ms))
 		task_take_json(w, &w->file_ids, &w->file_ids_json, PART_NOW);
-	if (are_probed(w))
+	if (shares_are_probed(w))
 		task_start_if_due(&w->file_ids, file_ids_print, w, w->now_ms);
 }
 

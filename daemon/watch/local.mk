@@ -9,10 +9,13 @@ noinst_LIBRARIES += libwatch.a
 libwatch_a_SOURCES = \
 	daemon/watch/accounts.c \
 	daemon/watch/admission.c daemon/watch/admission.h \
+	daemon/watch/agreement.c \
+	daemon/watch/changes.c \
 	daemon/watch/config.c \
 	daemon/watch/connect.c \
 	daemon/watch/connect_probe.c \
 	daemon/watch/digest.c \
+	daemon/watch/directories.c \
 	daemon/watch/domain.c \
 	daemon/watch/domain_probe.c \
 	daemon/watch/file_ids.c \

@@ -216,9 +216,7 @@ static void homes_add(struct search *s, const char *rest, const char *share)
 		matches_add(s, &p);
 	setpwent();
 	for (const struct passwd *user; (user = getpwent()) != NULL;) {
-		for (char *c = user->pw_name; *c != '\0'; c++)
-			*c = (char)tolower((unsigned char)*c);
-		if (!json_object_object_get_ex(users, user->pw_name, NULL))
+		if (!json_object_object_get_ex(users, account_key(user->pw_name), NULL))
 			continue;
 		p = (struct pattern){ .len = 0 };
 		literal_append(&p, user->pw_dir);
@@ -228,18 +226,17 @@ static void homes_add(struct search *s, const char *rest, const char *share)
 	endpwent();
 }
 
-static void variables_add(struct search *s, enum share_reach reach)
+static void variables_add(struct search *s)
 {
 	const char *name = s->w->conf.sections[s->section].name;
 	const char *share = strcasecmp(name, "homes") != 0 ? name : NULL;
 	const char *text = smb_conf_text(&s->w->conf, s->section, "path", "");
+	const char *below_home = share_below_home(&s->w->conf, s->section);
 	struct pattern p = { .len = 0 };
 
 	text += strspn(text, "\"");
-	if (reach == SHARE_HOMES)
-		homes_add(s, "", share);
-	else if (strncmp(text, "%H", 2) == 0)
-		homes_add(s, text + 2, share);
+	if (below_home != NULL)
+		homes_add(s, below_home, share);
 	else if (pattern_append(&p, text, share))
 		matches_add(s, &p);
 }
@@ -300,7 +297,7 @@ void places_find(const struct watch *w, const struct mounts *mounts, struct plac
 		else if ((!are_alike || share_fileid_has_lists(&w->conf, s->section)) &&
 			 ((s->reach == SHARE_PARENT && is_there) || s->reach == SHARE_VARIABLES ||
 			  s->reach == SHARE_HOMES))
-			variables_add(&search, s->reach);
+			variables_add(&search);
 	}
 	json_object_put(search.seen);
 	if (to->n > 0)

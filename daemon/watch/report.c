@@ -12,11 +12,12 @@
 #include <sys/sysmacros.h>
 #include "lib/monotonic.h"
 
-/* With the limits of users and findings, these keep the facts below SERVING_FACTS_MAX */
-#define SHARES_BYTES  (660U << 10)
-#define STORAGE_BYTES (64U << 10)
-#define SETTINGS_MAX  200
-#define PATHS_MAX     20 /* in a group */
+/* With the limit of findings, these keep the facts below SERVING_FACTS_MAX */
+#define SHARES_BYTES   (660U << 10)
+#define ACCOUNTS_BYTES (128U << 10) /* what they take beyond that is at the cost of the shares */
+#define STORAGE_BYTES  (64U << 10)
+#define SETTINGS_MAX   200
+#define PATHS_MAX      20 /* in a group */
 
 static const char *const state_names[] = {
 	[STATE_UNTESTED] = "untested",	 [STATE_OK] = "ok",
@@ -115,6 +116,16 @@ static json *file_ids_json(const struct watch *w)
 	return to;
 }
 
+static json *directories_json(const struct watch *w)
+{
+	json *to = task_json(w, &w->directories, &w->directories);
+
+	json_object_object_add(to, "local_homes",
+			       json_object_get(field(w->directories_json, "local_homes")));
+	add_text(to, "username_map", field_text(w->directories_json, "username_map", NULL));
+	return to;
+}
+
 static json *tests_json(const struct watch *w)
 {
 	static struct serving_test list[SERVING_TESTS_MAX];
@@ -165,6 +176,8 @@ static json *now_json(const struct watch *w)
 	check = task_json(w, &w->check, &input);
 	json_object_object_add(to, "check", check);
 	json_object_object_add(to, "file_ids", file_ids_json(w));
+	json_object_object_add(to, "directories", directories_json(w));
+	json_object_object_add(to, "changes", changes_json(w));
 	json_object_object_add(to, "storage", storages_json(w, json_bytes(tests)));
 	json_object_object_add(to, "tests", tests);
 	json_object_object_add(to, "connect", admission_json(w, &w->connect.admission));
@@ -303,10 +316,17 @@ static void share_add(const struct watch *w, const struct share *s, json *group,
 	*bytes += text_bytes(name) + text_bytes(s->path);
 }
 
+size_t report_accounts_excess(const struct watch *w)
+{
+	const size_t bytes = json_bytes(w->accounts_json);
+
+	return bytes > ACCOUNTS_BYTES ? bytes - ACCOUNTS_BYTES : 0;
+}
+
 static void shares_add(json *to, const struct watch *w)
 {
 	json *groups = json_object_new_array(), *by_key = json_object_new_object();
-	size_t bytes = 0, omitted = 0;
+	size_t bytes = report_accounts_excess(w), omitted = 0;
 
 	for (int is_ok = 0; is_ok <= 1; is_ok++) {
 		for (size_t i = 0; i < w->n_shares; i++) {
@@ -327,9 +347,9 @@ static void shares_add(json *to, const struct watch *w)
 
 json *report_part(const struct watch *w, enum serving_part part)
 {
-	json *kept = part == PART_FINDINGS			       ? w->findings_json
-		     : part == PART_ACCOUNTS && w->conf.n_sections > 0 ? w->accounts_json
-								       : NULL;
+	json *kept = part == PART_FINDINGS   ? w->findings_json
+		     : part == PART_ACCOUNTS ? w->accounts_json
+					     : NULL;
 	json *to;
 
 	if (part == PART_NOW)

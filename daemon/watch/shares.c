@@ -158,6 +158,14 @@ void shares_settle(struct watch *w)
 		task_start_if_due(&w->resolve, paths_print, w, w->now_ms);
 }
 
+bool shares_are_probed(const struct watch *w)
+{
+	for (size_t i = 0; i < w->n_shares; i++)
+		if (share_state(&w->shares[i]) == STATE_UNTESTED)
+			return false;
+	return w->conf.n_sections > 0;
+}
+
 void shares_renew(struct watch *w)
 {
 	char path[PATH_MAX];

@@ -151,6 +151,19 @@ static void admission_tests_add(const struct watch *w, struct serving_tests *t)
 			 false);
 }
 
+/* A node with the wrong accounts is still better than one that admits nobody */
+static void accounts_test_add(const struct watch *w, struct serving_tests *t)
+{
+	const char *name = field_text(w->accounts_json, "agreement.result", "");
+	enum serving_result result = SERVING_FAILS;
+
+	while (result > SERVING_UNKNOWN && strcmp(name, serving_result_names[result]) != 0)
+		result--;
+	if (w->accounts_json != NULL || w->accounts.error[0] == '\0')
+		test_add(t, SERVING_ACCOUNTS, result, "its Unix accounts differ from the cluster's",
+			 IMPACT_SOME, false);
+}
+
 static int test_compare(const void *a, const void *b)
 {
 	return strcmp(((const struct serving_test *)a)->name,
@@ -186,6 +199,7 @@ void report_tests(const struct watch *w, struct serving_tests *t)
 							     : SERVING_UNKNOWN,
 		 "no share has its directory", IMPACT_ALL, false);
 	admission_tests_add(w, t);
+	accounts_test_add(w, t);
 	for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); i++)
 		TAILQ_EACH (s, &w->storages, link)
 			storage_test_add(w, s, &n, order[i], t);

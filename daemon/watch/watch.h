@@ -5,7 +5,10 @@
  *
  *   config.c    reads Samba's configuration when it has changed
  *   digest.c    digests of the settings that all nodes must share
- *   accounts.c  the server's SID, and the uids of its users
+ *   accounts.c  the server's SID, and the Unix accounts of its users
+ *   agreement.c which node is wrong when their accounts differ
+ *   directories.c  the groups and homes of the shares' directories
+ *   changes.c   changes that a running smbd does not follow
  *   findings.c  this node's findings of `cotdb check`
  *   installed.c whether the Samba that runs is the installed one
  *   shares.c    which share is on which storage
@@ -24,6 +27,7 @@
 #include "admission.h"
 #include "daemon/common/options.h"
 #include "daemon/common/serving.h"
+#include "daemon/samba/account_table.h"
 #include "daemon/samba/share.h"
 #include "task.h"
 #include "lib/json_add.h"
@@ -116,6 +120,20 @@ struct other_mounts {
 	struct awaited_mount awaited; /* if one hangs */
 };
 
+#define SID_TEXT_SIZE	256
+#define FORMER_SIDS_MAX 8U
+
+struct changes {
+	char sid[SID_TEXT_SIZE]; /* the last one that the server had; "": none */
+	struct {
+		char sid[SID_TEXT_SIZE];
+		uint64_t until_ms;
+	} former[FORMER_SIDS_MAX]; /* the oldest first */
+	size_t n_former;
+	char ids_share[104]; /* whose file ids have changed last under a running smbd */
+	uint64_t ids_ms;     /* when; 0: none have */
+};
+
 struct watch {
 	struct options options;
 	uint64_t now_ms;
@@ -125,6 +143,7 @@ struct watch {
 	uint32_t pnn;
 	bool is_active;
 	enum smbd_state smbd;
+	uint64_t smbd_since_ms; /* in that state */
 	char config_path[PATH_MAX];
 	uint64_t cib_version, registry_version, accounts_version, secrets_version;
 	uint64_t stalled_ms; /* when the engine last kept its clients waiting */
@@ -136,8 +155,9 @@ struct watch {
 	json *files;		   /* its keys are the files to watch */
 	struct smb_conf conf;	   /* no sections: not read yet */
 
-	struct task accounts, check;
-	json *accounts_json, *findings_json;
+	struct task accounts, directories, check;
+	json *accounts_json, *directories_json, *findings_json;
+	struct changes changes;
 	int check_memory_fd; /* a file in which cotdb-check keeps the scheduler's answer */
 
 	struct smbd_stamp installed; /* of Samba's files, at the last report */
@@ -176,6 +196,7 @@ static inline void watch_shares_changed(struct watch *w)
 {
 	watch_changed(w, PART_SHARES);
 	task_request(&w->file_ids, w->now_ms);
+	task_request(&w->directories, w->now_ms);
 }
 
 /* Each NAME_settle() takes the results of the jobs that have ended, and starts those that are due */
@@ -200,9 +221,34 @@ void accounts_init(struct watch *w);
 void accounts_settle(struct watch *w);
 /* In a job: this node's replica, without locks; the caller's to close. NULL: there is none */
 struct tdb_context *accounts_database_open(const struct watch *w, const char *name);
-#define SID_TEXT_SIZE 256
 /* In a job: whether secrets.tdb has the SID of that server or domain */
 bool accounts_sid_read(const struct watch *w, const char *name, char text[SID_TEXT_SIZE]);
+
+/* In a job: adds what Samba's databases and configuration name. False: they cannot be read, as standard error says. */
+bool accounts_scope_read(const struct watch *w, json *scope);
+
+/* The other active nodes that may run smbd */
+struct account_peers {
+	json *facts;	  /* a list, of those that have published their users */
+	bool has_silent;  /* one has not answered */
+	bool has_unknown; /* one does not take part, or not yet */
+	bool has_older;	  /* ... because of its release */
+};
+/* In a job. The caller puts peers->facts. */
+void account_peers_ask(const struct watch *w, struct account_peers *peers);
+/* In a job: the member "agreement" of the facts; the caller's to put */
+json *agreement_judge(const struct watch *w, json *table, json *scope,
+		      const struct account_peers *peers);
+
+void directories_init(struct watch *w);
+void directories_settle(struct watch *w);
+
+/* sid may be NULL */
+void changes_note_sid(struct watch *w, const char *sid);
+/* Call before conf replaces w->conf */
+void changes_note_config(struct watch *w, const struct smb_conf *conf);
+/* The caller's to put */
+json *changes_json(const struct watch *w);
 
 void findings_init(struct watch *w);
 void findings_settle(struct watch *w);
@@ -219,6 +265,8 @@ void other_mounts_settle(struct watch *w);
 
 void shares_init(struct watch *w);
 void shares_settle(struct watch *w);
+/* Whether each share has a result. Until then a job cannot keep off storage that hangs. */
+bool shares_are_probed(const struct watch *w);
 /* Call after w->conf has changed */
 void shares_renew(struct watch *w);
 void shares_mounts_changed(struct watch *w, const char *mounts_path);
@@ -249,6 +297,8 @@ bool probe_is_denied(const struct storage *s, int error);
 void task_take_json(struct watch *w, struct task *t, json **result, enum serving_part part);
 /* The caller's to put */
 json *report_part(const struct watch *w, enum serving_part part);
+/* How much room in the facts the accounts take from the shares */
+size_t report_accounts_excess(const struct watch *w);
 /* Whether users may be working in the share */
 bool share_may_work(const struct watch *w, const struct share *s);
 bool socket_is_there(const struct watch *w);

@@ -75,6 +75,7 @@ static void settle(struct watch *w)
 	storages_settle(w);
 	other_mounts_settle(w);
 	file_ids_settle(w);
+	directories_settle(w);
 	connect_settle(w);
 	domain_settle(w);
 	if (w->changed != 0 || w->now_ms - reported_ms >= REPORT_MS)
@@ -126,14 +127,19 @@ static bool state_take(struct watch *w, struct cursor *c)
 	    serving_mounts_read(&mounts, c) != 0)
 		return false;
 	w->now_ms = monotonic_ms();
+	if (!w->is_active && is_active != 0)
+		task_request(&w->accounts, w->now_ms);
 	w->is_active = is_active != 0;
 	/* During an upgrade, the engine may still be of release 0.4, which sends no more */
 	if (cursor_u64(c, &w->secrets_version) || cursor_u8(c, &is_stalled))
 		is_stalled = !w->is_active;
 	if (is_stalled != 0)
 		w->stalled_ms = w->now_ms;
-	if (w->smbd != (enum smbd_state)smbd)
+	if (w->smbd != (enum smbd_state)smbd) {
+		w->smbd_since_ms = w->now_ms;
+		task_request(&w->accounts, w->now_ms);
 		watch_changed(w, PART_NOW);
+	}
 	w->smbd = (enum smbd_state)smbd;
 	if (strcmp(path, w->config_path) != 0) {
 		memcpy(w->config_path, path, strlen(path) + 1);
@@ -183,6 +189,7 @@ int main(int argc, char **argv)
 	accounts_init(&w);
 	findings_init(&w);
 	file_ids_init(&w);
+	directories_init(&w);
 	shares_init(&w);
 	shares_mounts_changed(&w, MOUNTS_PATH);
 	tick(&w);

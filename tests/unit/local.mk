@@ -5,9 +5,8 @@
 # the product itself, if it needs nothing else from their file. Mocks that several tests share are in a library
 # libNAME_world.a, which goes before the product in the programs that depend on it.
 LDADD = $(filter %_world.a,$^) libcommand.a libreport.a libcheck.a libmigrate.a liblayout.a libbench.a \
-	libsamba-effect.a libtools.a libwatch.a \
+	libsamba-effect.a libtools.a libwatch.a libsamba-conf.a \
 	libsmbd.a libstatus.a libcotdb-client.a libsupervisor.a libpacemaker.a libworker.a libclients.a libengine.a \
-	libsamba-conf.a \
 	libcotdb-cib.a libfiles.a libcore.a libcommon.a libcotdb-base.a $(QB_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) \
 	$(CFG_LIBS) $(CMAP_LIBS) -lcorosync_common $(TDB_LIBS) $(SODIUM_LIBS) $(JSON_LIBS) $(XML_LIBS) $(BZ2_LIBS) \
 	$(ZSTD_LIBS) $(VOTEQUORUM_LIBS) $(CMOCKA_LIBS)
@@ -200,6 +199,8 @@ files_tests += tests/unit/daemon/files/test_wal_power
 unit_tests += tests/unit/daemon/watch/test_watch
 unit_tests += tests/unit/daemon/watch/test_file_ids
 unit_tests += tests/unit/daemon/watch/test_admission
+unit_tests += tests/unit/daemon/watch/test_accounts
+EXTRA_tests_unit_daemon_watch_test_accounts_DEPENDENCIES = libwatch_world.a
 EXTRA_tests_unit_daemon_watch_test_admission_DEPENDENCIES = libwatch_world.a
 check_LIBRARIES += libwatch_world.a
 libwatch_world_a_SOURCES = tests/unit/daemon/watch/watch_world.c tests/unit/daemon/watch/watch_world.h

@@ -126,7 +126,8 @@ int check_run(struct tool *t, const char *cib_file)
 
 		check_problems(cib, statuses, corosync.own_nodeid, &f);
 		json_object_put(statuses);
-		check_smbd(cib, true, t->timeout_ms, corosync.own_nodeid, &f);
+		check_smbd(cib, true, t->has_timeout ? t->timeout_ms : CHECK_SAMBA_MS,
+			   corosync.own_nodeid, &f);
 		check_systemd(cib, CHECK_SYSTEMD, corosync.own_nodeid, &f);
 	}
 	rc = cib_schema_check(cib, schema, &f);

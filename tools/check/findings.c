@@ -59,13 +59,16 @@ void cib_findings_add(struct cib_findings *f, enum cib_rule rule, uint32_t nodei
 void cib_findings_cure(struct cib_findings *f, const char *fmt, ...)
 {
 	va_list args;
+	int len;
 
 	if (f->n == 0 || f->is_out_of_memory)
 		return;
 	va_start(args, fmt);
-	(void)vsnprintf(f->list[f->n - 1].cure, sizeof(f->list[0].cure), fmt, args);
+	len = vsnprintf(f->list[f->n - 1].cure, CIB_FIX_SIZE, fmt, args);
 	va_end(args);
-	text_end(f->list[f->n - 1].cure);
+	/* A command that is cut off might do something else */
+	if (len >= CIB_FIX_SIZE)
+		f->list[f->n - 1].cure[0] = '\0';
 }
 
 const char *cib_finding_cure(const struct cib_finding *finding)
@@ -75,10 +78,10 @@ const char *cib_finding_cure(const struct cib_finding *finding)
 
 struct cib_word cib_word(const char *text)
 {
-	const struct shell_word word = shell_word(text != NULL ? text : "NAME");
-	struct cib_word w = { "NAME" }; /* to be filled in by hand */
+	const struct shell_word word = shell_word(text != NULL ? text : "");
+	struct cib_word w = { SHELL_WORD_MISSING };
 
-	if (strlen(word.text) < sizeof(w.text))
+	if (text != NULL && strlen(word.text) < sizeof(w.text))
 		memcpy(w.text, word.text, strlen(word.text) + 1);
 	return w;
 }

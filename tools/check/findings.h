@@ -19,12 +19,14 @@ enum cib_rule {
 const struct cib_rule_row *cib_rule_row(enum cib_rule rule);
 const char *cib_severity_name(enum cib_severity severity);
 
+#define CIB_FIX_SIZE 1024
+
 struct cib_finding {
 	enum cib_rule rule;
 	enum cib_severity severity; /* the rule's, or milder where allow_unfenced=true accepts it */
 	uint32_t nodeid;	    /* the affected node; 0: the cluster */
 	char text[CIB_TEXT_SIZE];   /* sentence and particulars */
-	char cure[CIB_TEXT_SIZE];   /* what to type; "": the rule's own fix */
+	char cure[CIB_FIX_SIZE];    /* what to type; "": the rule's own fix */
 };
 
 struct cib_findings {
@@ -39,7 +41,7 @@ void cib_check(const struct cib *cib, const struct cib_corosync *corosync,
 	       const struct options *options, struct cib_findings *f);
 void cib_findings_add(struct cib_findings *f, enum cib_rule rule, uint32_t nodeid, const char *fmt,
 		      ...) __attribute__((format(printf, 4, 5)));
-/* Sets the fix of the finding that was added last */
+/* Sets the fix of the finding that was added last. If it is too long, the rule's own stays. */
 void cib_findings_cure(struct cib_findings *f, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 const char *cib_finding_cure(const struct cib_finding *finding);
@@ -47,7 +49,7 @@ void cib_findings_free(struct cib_findings *f);
 
 /* A text from the CIB, quoted as one word for a shell */
 struct cib_word {
-	char text[96];
+	char text[CIB_FIX_SIZE];
 };
 struct cib_word cib_word(const char *text);
 

@@ -47,8 +47,8 @@ libcheck_a_SOURCES = \
 # cotdb check
 pkglibexec_PROGRAMS += cotdb-check
 cotdb_check_SOURCES = tools/check/main.c
-cotdb_check_LDADD = libcheck.a libsamba-effect.a libcommand.a liblayout.a libtools.a libsmbd.a libstatus.a libcotdb-client.a \
-	libcotdb-cib.a libcommon.a libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) \
+cotdb_check_LDADD = libcheck.a libsamba-effect.a libcommand.a liblayout.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a \
+	libcotdb-cib.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) \
 	$(VOTEQUORUM_LIBS) $(libcotdb_cib_libs)
 
 # one of its rules alone, for the log of smbd's agent: which addresses smbd does not serve

@@ -220,18 +220,27 @@ static int search_run(const void *search)
 	return rc != 0;
 }
 
-void check_lock_exposure(const struct cib *cib, const struct smb_conf *conf,
-			 unsigned int timeout_ms, uint32_t nodeid, struct cib_findings *f)
+/* The recovery lock's file. Active and passive nodes have none, but may have the map in the same directory. */
+static const char *guarded_file(const struct cib *cib, const struct smb_conf *conf)
 {
 	const struct cib_primitive *cotdb = cib_cotdb(cib);
 	const char *lock = cotdb != NULL ? cib_param(cotdb, "recovery_lock").text : NULL;
+	const char *map = smb_conf_text(conf, 0, "username map", "");
+
+	if (lock != NULL && reclock_spec_is_file(lock))
+		return strchr(lock, '/');
+	return map[0] == '/' && strstr(map, "/" RECLOCK_DIRECTORY "/") != NULL ? map : NULL;
+}
+
+void check_lock_exposure(const struct cib *cib, const struct smb_conf *conf,
+			 unsigned int timeout_ms, uint32_t nodeid, struct cib_findings *f)
+{
 	struct search s = { .conf = conf };
 	struct exposure found;
 	struct run r;
 
-	if (lock == NULL || !reclock_spec_is_file(lock) || conf->n_sections < 2)
+	if (conf->n_sections < 2 || (s.lock = guarded_file(cib, conf)) == NULL)
 		return;
-	s.lock = strchr(lock, '/');
 	r = run_function(search_run, &s, timeout_ms);
 	for (size_t at = 0; at + sizeof(found) <= r.len_bytes; at += sizeof(found)) {
 		memcpy(&found, r.output + at, sizeof(found));

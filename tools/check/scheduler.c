@@ -69,7 +69,10 @@ xmlDoc *scheduler_ask(xmlDoc *cib, uint64_t deadline_ms, char error[SCHEDULER_ER
 				      XML_PARSE_NOWARNING);
 	if (graph == NULL && r.failure[0] == '\0')
 		(void)snprintf(r.failure, sizeof(r.failure), "no transition graph");
-	if (graph == NULL)
+	if (graph == NULL && !r.has_exited && monotonic_ms() >= deadline_ms)
+		(void)snprintf(error, SCHEDULER_ERROR_SIZE,
+			       PROGRAM " has not finished in time; give a longer --timeout");
+	else if (graph == NULL)
 		run_explain(&r, PROGRAM, error, SCHEDULER_ERROR_SIZE);
 	free(r.output);
 	if (q.graph_fd >= 0)

@@ -276,7 +276,7 @@ void check_smbd(const struct cib *cib, bool reads_storage, unsigned int timeout_
 	const struct smbd_check c = {
 		.build = json_object_new_object(),
 		.reads_storage = reads_storage,
-		.timeout_ms = timeout_ms > CHECK_SAMBA_MS ? timeout_ms : CHECK_SAMBA_MS,
+		.timeout_ms = timeout_ms,
 	};
 
 	check_each(cib, &c, nodeid, f);

@@ -16,7 +16,7 @@ struct json_object;
 #define CHECK_SAMBA_MS 10000U /* testparm waits for the daemon if it reads the registry */
 
 /* Adds findings about each resource of smbd, as it runs and is configured on this node. reads_storage: also those for
- * which the cluster filesystem has to answer. Each program of Samba gets timeout_ms, but at least CHECK_SAMBA_MS, and
+ * which the cluster filesystem has to answer. Each program of Samba gets timeout_ms, and
  * the filesystem half of that. */
 void check_smbd(const struct cib *cib, bool reads_storage, unsigned int timeout_ms, uint32_t nodeid,
 		struct cib_findings *f);

@@ -93,7 +93,7 @@ void check_systemd(const struct cib *cib, const char *directory, uint32_t nodeid
 		   struct cib_findings *f)
 {
 	/* A service that Pacemaker runs through systemd is only disabled, and keeps running */
-	char all[64] = "", end[64] = "", leave[64] = "", instead[400] = "";
+	char all[64] = "", end[64] = "", leave[64] = "", instead[3 * CIB_FIX_SIZE] = "";
 	const struct cib_primitive *smbd = without_winbindd(cib);
 
 	for (size_t i = 0; i < sizeof(services) / sizeof(services[0]); i++) {

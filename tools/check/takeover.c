@@ -17,7 +17,8 @@
 #include "tools/common/text_list.h"
 #include "tools/smb_conf/obstacles.h"
 
-#define REVIEWED "cotdb:reviewed"
+#define REVIEWED  "cotdb:reviewed"
+#define OTHER_WAY "restrict access in another way, if that is still needed"
 
 struct review {
 	const struct smb_conf *now;
@@ -93,8 +94,14 @@ static void write_list_check(const struct review *r, size_t section)
 	const struct smb_conf *old = &r->old.conf;
 	const size_t before = samba_section_find(old, name);
 
-	if (old->n_sections == 0 && smb_conf_text(r->now, section, "read list", "")[0] == '\0')
+	if (old->n_sections == 0 && smb_conf_text(r->now, section, "read list", "")[0] == '\0') {
 		cib_findings_add(r->f, CIB_RULE_WRITE_LIST_UNUSED, r->nodeid, "[%.80s]", name);
+		cib_findings_cure(
+		    r->f,
+		    "if only the list may write, net conf setparm -- %s 'read only' yes; "
+		    "otherwise net conf setparm -- %s " REVIEWED " yes",
+		    cib_word(name).text, cib_word(name).text);
+	}
 	if (before == 0 || !smb_conf_bool(old, before, "read only", true))
 		return;
 	cib_findings_add(r->f, CIB_RULE_SHARE_WIDENED, r->nodeid, "[%.80s]", name);
@@ -122,8 +129,16 @@ static void loss_add(const struct review *r, const char *section, const char *na
 
 static void obstacle_add(const struct samba_obstacle *o, void *arg)
 {
-	loss_add(arg, o->section, o->name, o->value,
-		 "restrict access in another way, if that is still needed");
+	const struct review *r = arg;
+
+	if (!name_equal(o->section, "homes") || samba_section_find(r->now, o->section) != 0)
+		loss_add(r, o->section, o->name, o->value, OTHER_WAY);
+}
+
+static void interfaces_check(const struct review *r)
+{
+	if (samba_binds_interfaces(&r->old.conf) && !samba_binds_interfaces(r->now))
+		loss_add(r, "global", "bind interfaces only", "Yes", OTHER_WAY);
 }
 
 static void unprinted_add(const struct review *r, const struct smb_setting *s)
@@ -177,10 +192,8 @@ static void veto_check(const struct review *r, size_t section)
 static void old_load(struct review *r)
 {
 	(void)old_conf_read(r, SAMBA_ALL, &r->old);
-	for (size_t i = 1; i < r->old.conf.n_sections; i++)
-		if (samba_section_obstacle(&r->old.conf, i) == NULL)
-			return;
-	samba_config_free(&r->old);
+	if (samba_own_share(&r->old.conf) == NULL)
+		samba_config_free(&r->old);
 }
 
 void check_takeover(const struct smb_conf *conf, const char *log, bool is_background,
@@ -204,6 +217,7 @@ void check_takeover(const struct smb_conf *conf, const char *log, bool is_backgr
 	if (r.old.conf.n_sections > 0 && !is_background) {
 		samba_obstacles_find(&r.old, smb_conf_text(conf, 0, "netbios name", ""),
 				     obstacle_add, &r);
+		interfaces_check(&r);
 		unprinted_check(&r);
 	}
 	samba_config_free(&r.old);

@@ -63,6 +63,7 @@ libcommand_a_SOURCES = \
 	tools/cotdb/health/gather.c \
 	tools/cotdb/health/health.h \
 	tools/cotdb/health/judge.c tools/cotdb/health/judge.h \
+	tools/cotdb/health/judge_accounts.c \
 	tools/cotdb/health/judge_admission.c \
 	tools/cotdb/health/judge_agreement.c \
 	tools/cotdb/health/judge_daemons.c \
@@ -95,6 +96,6 @@ libcommand_a_SOURCES = \
 
 sbin_PROGRAMS += cotdb
 cotdb_SOURCES = tools/cotdb/main.c
-cotdb_LDADD = libcommand.a libtools.a libsmbd.a libstatus.a libcotdb-client.a libcotdb-cib.a libfiles.a libcommon.a \
+cotdb_LDADD = libcommand.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a libcotdb-cib.a libfiles.a libcommon.a \
 	libcotdb-base.a $(JSON_LIBS) $(SODIUM_LIBS) $(TDB_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS)
 EXTRA_cotdb_DEPENDENCIES = cotdb-check$(EXEEXT) cotdb-migrate$(EXEEXT) cotdb-report$(EXEEXT) cotdb-setup$(EXEEXT)

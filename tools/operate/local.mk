@@ -23,7 +23,7 @@ cotdb_operate_SOURCES = \
 	tools/operate/together.c \
 	tools/operate/update.c \
 	tools/operate/update_obstacles.c
-cotdb_operate_LDADD = libcheck.a libcommand.a liblayout.a libtools.a libsmbd.a libstatus.a libcotdb-client.a \
-	libcotdb-cib.a libfiles.a libcommon.a libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) \
+cotdb_operate_LDADD = libcheck.a libcommand.a liblayout.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a \
+	libcotdb-cib.a libfiles.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) \
 	$(XML_LIBS) $(BZ2_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS) -lresolv
 EXTRA_cotdb_DEPENDENCIES += cotdb-operate$(EXEEXT)

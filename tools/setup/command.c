@@ -3,6 +3,8 @@
 #include "config.h"
 #include "setup.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -49,11 +51,21 @@ char *command_output(const char *const *argv)
 	return newlines_strip(r.output);
 }
 
+json *command_json(int (*work)(const void *arg), const void *arg)
+{
+	struct run r = run_function(work, arg, query_ms);
+	json *answer = r.failure[0] == '\0' ? json_tokener_parse(r.output) : NULL;
+
+	free(r.output);
+	return answer;
+}
+
 /* As command_try(); *is_late: it was killed at its time limit */
 static char *program_try(const char *const *argv, const char *input, char **output, bool *is_late)
 {
 	const uint64_t end_ms = monotonic_ms() + change_ms;
-	struct run r = run_program(argv, slice_of(input, input != NULL ? strlen(input) : 0), change_ms);
+	struct run r =
+	    run_program(argv, slice_of(input, input != NULL ? strlen(input) : 0), change_ms);
 	char *said = newlines_strip(text_format("%s%s", r.errors, r.has_exited ? r.output : ""));
 	char *failure = NULL;
 
@@ -62,7 +74,8 @@ static char *program_try(const char *const *argv, const char *input, char **outp
 		*c = ' ';
 	*is_late = !r.has_exited && monotonic_ms() >= end_ms;
 	if (*is_late)
-		failure = text_format("it has not finished in %u s (see --timeout)", change_ms / 1000);
+		failure =
+		    text_format("it has not finished in %u s (see --timeout)", change_ms / 1000);
 	else if (r.failure[0] != '\0')
 		failure = text_format("%.600s", said[0] != '\0' ? said : r.failure);
 	if (output != NULL)
@@ -106,6 +119,18 @@ struct command_file command_file_open(const char *text)
 void command_file_close(struct command_file *file)
 {
 	(void)close(file->fd);
+}
+
+char *file_text(const char *path)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	char *text = fd >= 0 ? fd_text(fd, NULL) : NULL;
+	const int error = errno;
+
+	if (fd >= 0)
+		(void)close(fd);
+	errno = error;
+	return text;
 }
 
 bool command_exists(const char *name)

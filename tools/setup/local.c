@@ -23,20 +23,9 @@ static const char conf[] =
 	 "\tclustering = yes\n"
 	 "\tinclude = registry\n";
 
-/* Returns NULL if the file cannot be read */
-static char *conf_read(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	char *text = fd >= 0 ? fd_text(fd, NULL) : NULL;
-
-	if (fd >= 0)
-		(void)close(fd);
-	return text;
-}
-
 static bool conf_has(const char *part)
 {
-	char *text = conf_read(SMB_CONF_PATH);
+	char *text = file_text(SMB_CONF_PATH);
 	bool is_there = text != NULL && strstr(text, part) != NULL;
 
 	free(text);
@@ -57,7 +46,7 @@ bool local_is_prepared(void)
 /* Whether setup has been here, and its smb.conf has since been deleted, or replaced with the old one */
 static bool has_lost_conf(void)
 {
-	char *now = conf_read(SMB_CONF_PATH), *before = conf_read(BEFORE);
+	char *now = file_text(SMB_CONF_PATH), *before = file_text(BEFORE);
 	bool is_lost = before != NULL &&
 		       (now != NULL ? strcmp(now, before) == 0 : access(SMB_CONF_PATH, F_OK) != 0);
 
@@ -84,7 +73,7 @@ const char *local_cluster_conf(void)
 
 static bool conf_is_edited(void)
 {
-	char *text = conf_read(SMB_CONF_PATH);
+	char *text = file_text(SMB_CONF_PATH);
 	bool is_edited = text == NULL || strcmp(text, conf) != 0;
 
 	free(text);
@@ -206,18 +195,19 @@ void local_plan(struct setup *s)
 		texts_add(&s->kept, "%s: your changes to " SMB_CONF_PATH, s->node);
 }
 
-/* Returns 0 or -errno */
-static int conf_write(void)
+/* Replaces smb.conf, after the present one has got a second name, unless that is NULL. Returns 0 or -errno. */
+static int conf_write(const char *text, const char *kept)
 {
 	int fd = open(NEW, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
-	int error = fd >= 0 ? fd_write(fd, conf, strlen(conf)) : -errno;
+	int error = fd >= 0 ? fd_write(fd, text, strlen(text)) : -errno;
 
 	if (error == 0 && fsync(fd) != 0)
 		error = -errno;
 	if (fd >= 0)
 		(void)close(fd);
 	/* EEXIST: local_plan() has seen that it has the same text */
-	if (error == 0 && link(SMB_CONF_PATH, BEFORE) != 0 && errno != ENOENT && errno != EEXIST)
+	if (error == 0 && kept != NULL && link(SMB_CONF_PATH, kept) != 0 && errno != ENOENT &&
+	    errno != EEXIST)
 		error = -errno;
 	if (error == 0 && rename(NEW, SMB_CONF_PATH) != 0)
 		error = -errno;
@@ -235,7 +225,7 @@ int local_prepare(struct setup *s)
 		    s, WORDS("systemctl", "disable", "--now", s->services.text[i]), NULL);
 	if (code != 0 || !s->writes_conf)
 		return code;
-	error = conf_write();
+	error = conf_write(conf, BEFORE);
 	if (error != 0)
 		return tool_fail(s->t, TOOL_EXIT_FAILED, "cannot write " SMB_CONF_PATH ": %s",
 				 strerror(-error));
@@ -243,9 +233,10 @@ int local_prepare(struct setup *s)
 	return 0;
 }
 
-int local_restore(struct setup *s)
+int local_restore(struct setup *s, const char *text, const char *old_path)
 {
 	const bool is_edited = conf_is_edited();
+	int error = 0;
 
 	if (!local_is_prepared())
 		return 0;
@@ -255,9 +246,16 @@ int local_restore(struct setup *s)
 				 strerror(errno));
 	if (is_edited)
 		texts_add(&s->notes, "%s: the edited smb.conf is kept as " EDITED ".", s->node);
-	if (rename(BEFORE, SMB_CONF_PATH) != 0 && (errno != ENOENT || unlink(SMB_CONF_PATH) != 0))
+	if (text != NULL && (error = conf_write(text, NULL)) == 0 && rename(BEFORE, old_path) != 0)
+		error = -errno;
+	if (text == NULL && rename(BEFORE, SMB_CONF_PATH) != 0 &&
+	    (errno != ENOENT || unlink(SMB_CONF_PATH) != 0))
+		error = -errno;
+	if (error != 0)
 		return tool_fail(s->t, TOOL_EXIT_FAILED, "cannot restore " SMB_CONF_PATH ": %s",
-				 strerror(errno));
-	report_step(s, "%s has its old smb.conf", s->node);
+				 strerror(-error));
+	report_step(
+	    s, text != NULL ? "%s has a smb.conf for a single server" : "%s has its old smb.conf",
+	    s->node);
 	return 0;
 }

@@ -1,6 +1,8 @@
 # cotdb setup
 pkglibexec_PROGRAMS += cotdb-setup
 cotdb_setup_SOURCES = \
+	tools/setup/accounts.c \
+	tools/setup/accounts_mend.c \
 	tools/setup/cib_edit.c \
 	tools/setup/cib_edit.h \
 	tools/setup/cluster.c \
@@ -29,17 +31,23 @@ cotdb_setup_SOURCES = \
 	tools/setup/resources.c \
 	tools/setup/restart.c \
 	tools/setup/setup.h \
+	tools/setup/sid.c \
 	tools/setup/storage.c \
 	tools/setup/takeover.c \
 	tools/setup/takeover.h \
-	tools/setup/takeover_groups.c \
+	tools/setup/takeover_machine.c \
 	tools/setup/takeover_proof.c \
+	tools/setup/takeover_shares.c \
 	tools/setup/takeover_users.c \
 	tools/setup/undo.c \
+	tools/setup/undo.h \
+	tools/setup/undo_conf.c \
+	tools/setup/undo_databases.c \
+	tools/setup/undo_server.c \
 	tools/setup/unfinished.c \
 	tools/setup/wait.c \
 	tools/setup/wanted.c \
 	tools/setup/winbindd.c
-cotdb_setup_LDADD = libcheck.a libcommand.a liblayout.a libsamba-effect.a libtools.a libsmbd.a libstatus.a libcotdb-client.a libcotdb-cib.a \
-	libfiles.a libcommon.a libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(VOTEQUORUM_LIBS) \
+cotdb_setup_LDADD = libcheck.a libcommand.a liblayout.a libsamba-effect.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a libcotdb-cib.a \
+	libfiles.a libcore.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(VOTEQUORUM_LIBS) \
 	$(libcotdb_cib_libs) -lresolv

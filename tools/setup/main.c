@@ -16,7 +16,7 @@
 /* cotdb has to be active for this */
 static bool takeover_is_of_this_node(struct setup *s)
 {
-	char *old = takeover_sid(local_old_conf()), *now = takeover_sid(local_cluster_conf());
+	char *old = sid_of(local_old_conf()), *now = sid_of(local_cluster_conf());
 	const bool is_same = text_is(old, now);
 
 	if (!is_same)
@@ -40,36 +40,67 @@ static void takeover_again(struct setup *s)
 		free(s->plan.text[--s->plan.n]);
 }
 
-static void setup_plan(struct setup *s)
+/* Takes a step of the plan as if nothing had been refused before it, so that one run names all obstacles. Returns whether
+ * the step has refused nothing. */
+static bool step_take(struct setup *s, void (*step)(struct setup *s))
 {
-	s->holds_smbd = s->owned.smbd == NULL || pacemaker_holds_smbd(s->cib);
-	s->may_change_ids = !pacemaker_runs_smbd(s->cib);
-	if (s->is_cotdb_active && s->stage == SETUP_DONE)
-		registry_read(s);
-	if (s->is_takeover)
-		(s->stage == SETUP_DONE ? takeover_again : takeover_read)(s);
+	struct texts earlier = s->refusals;
+	bool has_passed;
+
+	s->refusals = (struct texts){ .n = 0 };
+	step(s);
+	has_passed = s->refusals.n == 0;
+	for (size_t i = 0; i < s->refusals.n; i++)
+		texts_add(&earlier, "%s", s->refusals.text[i]);
+	texts_free(&s->refusals);
+	s->refusals = earlier;
+	return has_passed;
+}
+
+/* All that a plan for Pacemaker builds on */
+static void ground_check(struct setup *s)
+{
 	storage_check(s);
 	cluster_check(s);
 	network_check(s);
+}
+
+static void setup_plan(struct setup *s)
+{
+	bool has_ground;
+
+	s->holds_smbd = s->owned.smbd == NULL || pacemaker_holds_smbd(s->cib);
+	s->may_change_ids = !pacemaker_runs_smbd(s->cib);
+	storage_read(s);
+	if (s->is_cotdb_active && s->stage == SETUP_DONE)
+		registry_read(s);
+	has_ground = s->refusals.n == 0;
+	if (s->is_takeover)
+		(s->stage == SETUP_DONE ? takeover_again : takeover_read)(s);
+	has_ground &= step_take(s, ground_check) && (s->n_shares > 0 || s->stage != SETUP_NEW);
+	takeover_machine_plan(s);
 	local_plan(s);
 	if (!s->is_local)
 		unfinished_find(s);
 	domain_plan(s);
-	/* What follows builds on the above */
-	if (s->refusals.n > 0)
-		return;
 	if (!s->is_local) {
 		peers_check(s);
-		if (s->is_takeover && s->stage != SETUP_DONE)
-			takeover_groups_compare(s);
-		pacemaker_plan(s);
+		if (has_ground)
+			(void)step_take(s, pacemaker_plan);
 		continuous_read(s);
-		registry_plan(s);
+		if (s->stage == SETUP_DONE
+			? s->refusals.n == 0
+			: s->n_shares > 0 && (has_ground || s->stage == SETUP_NEW))
+			(void)step_take(s, registry_plan);
+	}
+	if (!s->is_local && s->refusals.n == 0) {
 		winbindd_compare(s);
 		restart_plan(s);
 		dns_compare(s);
 	}
-	failures_find(s);
+	if (s->refusals.n == 0)
+		failures_find(s);
+	accounts_check(s);
 }
 
 /* The registry may have changed since the plan, or could not be read then */
@@ -116,17 +147,20 @@ static int samba_configure(struct setup *s)
 	     (code = pacemaker_hold(s)) != 0) ||
 	    (code = registry_write_global(s, GLOBAL_AT_START)) != 0 ||
 	    (code = registry_write_shares(s)) != 0 ||
-	    (is_new && (code = takeover_prove_live(s)) != 0) || (code = winbindd_set(s)) != 0 ||
-	    (code = smbd_reload(s)) != 0)
+	    (is_new &&
+	     ((code = takeover_prove_live(s)) != 0 || (code = accounts_check_live(s)) != 0 ||
+	      (code = undo_server_forget(s)) != 0)) ||
+	    (code = sid_record(s)) != 0 || (code = mount_lists_end(s)) != 0 ||
+	    (code = winbindd_set(s)) != 0 || (code = smbd_reload(s)) != 0)
 		return code;
 	return pacemaker_release(s);
 }
 
 static void setup_free(struct setup *s)
 {
-	struct texts *lists[] = { &s->voters,  &s->servers,   &s->services,  &s->peers,
-				  &s->by_hand, &s->to_delete, &s->refusals,  &s->plan,
-				  &s->kept,    &s->notes,     &s->continuous };
+	struct texts *lists[] = { &s->voters,  &s->servers,   &s->services,   &s->peers,
+				  &s->by_hand, &s->to_delete, &s->refusals,   &s->plan,
+				  &s->kept,    &s->notes,     &s->continuous, &s->reached };
 
 	for (size_t i = 0; i < COUNT(lists); i++)
 		texts_free(lists[i]);
@@ -145,7 +179,10 @@ static void setup_free(struct setup *s)
 	xmlFreeDoc(s->after);
 	cib_free(s->cib);
 	free(s->node);
-	free(s->old_log);
+	samba_config_free(&s->old_all);
+	free(s->map_source);
+	free(s->map_copy);
+	free(s->interfaces);
 	free(s->workgroup);
 	free(s->password);
 	free(s->authentication_copy);
@@ -164,9 +201,8 @@ static int result_check(struct setup *s)
 	if ((code = request_read(again)) == 0 && (code = cluster_read(again)) == 0) {
 		again->workgroup = s->workgroup != NULL ? text_copy(s->workgroup) : NULL;
 		registry_read(again);
-		storage_check(again);
-		cluster_check(again);
-		network_check(again);
+		storage_read(again);
+		ground_check(again);
 		local_plan(again);
 		if (again->refusals.n == 0) {
 			pacemaker_compare(again);
@@ -194,7 +230,8 @@ static int cluster_apply(struct setup *s)
 		return wait_for_service(s);
 	if ((code = pacemaker_check_unchanged(s)) != 0 || (code = unfinished_begin(s)) != 0 ||
 	    (code = local_prepare(s)) != 0 || (code = peers_change(s)) != 0 ||
-	    (code = storage_make_directories(s)) != 0 || (code = pacemaker_configure(s)) != 0 ||
+	    (code = storage_make_directories(s)) != 0 || (code = takeover_map_copy(s)) != 0 ||
+	    (code = pacemaker_configure(s)) != 0 ||
 	    (s->stage != SETUP_NEW && !s->is_cotdb_active && (code = failures_clear(s)) != 0) ||
 	    (code = samba_configure(s)) != 0 || (code = failures_clear(s)) != 0 ||
 	    (code = wait_for_service(s)) != 0 || (code = result_check(s)) != 0)
@@ -215,12 +252,14 @@ static int local_apply(struct setup *s)
 /* This node is the last, because its smb.conf tells the next run that there is something to undo */
 static int undo_apply(struct setup *s)
 {
-	int code = s->is_local ? 0 : undo_resources(s);
+	int code;
 
-	if (code != 0 || (!s->is_local && (code = unfinished_end(s)) != 0) ||
+	if ((!s->is_local &&
+	     ((code = undo_server_begin(s)) != 0 || (code = undo_resources(s)) != 0 ||
+	      (code = unfinished_end(s)) != 0)) ||
 	    (code = peers_change(s)) != 0 || (code = peers_notify(s)) != 0)
 		return code;
-	return local_restore(s);
+	return undo_server_end(s);
 }
 
 /* In a cluster that serves, a node that is not prepared need not hold up the others, unless all of them have to restart */
@@ -239,7 +278,7 @@ static int setup_run(struct setup *s)
 		return code;
 	(s->is_undo ? undo_plan : setup_plan)(s);
 	if (s->refusals.n > 0 || (s->by_hand.n > 0 && needs_all_nodes(s)))
-		return report_refusals(s);
+		return report_refusals(s, "nothing was changed");
 	if (s->is_dry) {
 		continuous_notes_add(s);
 		return report_dry_run(s);

@@ -1,18 +1,193 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* old_server.c: a new cluster begins without users and shares, so setup refuses a node that has some */
+/*
+ * old_server.c: the Samba that a node had before setup. A new cluster begins without users and shares, so setup refuses a
+ * node that has some, unless they are taken over. Two nodes may have been one server, as in a pair with DRBD.
+ */
 #include "config.h"
 #include "setup.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
+#include <sodium.h>
 #include <stdlib.h>
-#include <string.h>
+#include <tdb.h>
 #include <unistd.h>
-#include "daemon/samba/share.h"
-#include "tools/common/name.h"
+#include "daemon/samba/account_scope.h"
+#include "tools/smb_conf/obstacles.h"
 
 #define CTDB_DATABASES "/var/lib/ctdb/persistent/*.tdb.[0-9]*"
 #define TAKE	       "; run setup there with --take-over, or see \"An existing server\" in install.md"
 #define SEE	       "; see \"An existing server\" in install.md"
+#define PASSDB	       "passdb.tdb"
+
+/* The databases that say who the users are, and what they may do */
+static const char *const databases[] = { PASSDB, "group_mapping.tdb", "share_info.tdb" };
+
+char *old_server_database(const struct smb_conf *conf, const char *name)
+{
+	const char *backend = smb_conf_text(conf, 0, "passdb backend", "");
+
+	if (strcmp(name, PASSDB) != 0)
+		return text_format("%s/%s", smb_conf_text(conf, 0, "state directory", ""), name);
+	if (strncmp(backend, "tdbsam:/", strlen("tdbsam:/")) == 0)
+		return text_copy(strchr(backend, '/'));
+	return text_format("%s/%s", smb_conf_text(conf, 0, "private dir", ""), name);
+}
+
+/* Calls use() for each of the databases that exists. False: one cannot be read. */
+static bool databases_read(const struct smb_conf *conf,
+			   bool (*use)(struct tdb_context *tdb, void *arg), void *arg)
+{
+	bool is_read = true;
+
+	for (size_t i = 0; i < COUNT(databases); i++) {
+		char *path = old_server_database(conf, databases[i]);
+		struct tdb_context *tdb = tdb_open(path, 0, TDB_DEFAULT, O_RDONLY, 0);
+
+		is_read &= tdb != NULL ? use(tdb, arg) : errno == ENOENT;
+		if (tdb != NULL)
+			(void)tdb_close(tdb);
+		free(path);
+	}
+	return is_read;
+}
+
+static bool scope_add(struct tdb_context *tdb, void *scope)
+{
+	return account_scope_add_database(scope, tdb, 0);
+}
+
+bool old_server_scope_add(const struct smb_conf *conf, json *scope)
+{
+	return databases_read(conf, scope_add, scope);
+}
+
+bool old_server_is_used(const struct smb_conf *conf)
+{
+	json *scope = account_scope_new();
+	const bool is_used = samba_own_share(conf) != NULL || !old_server_scope_add(conf, scope) ||
+			     first_member(field(scope, "users")) != NULL;
+
+	json_object_put(scope);
+	return is_used;
+}
+
+/* ---- two nodes that are one server ---- */
+
+enum { PART_CONF, PART_SID, PART_USERS, PARTS };
+#define DIGITS 16 /* of each part of a digest */
+
+static const char *const part_names[PARTS] = { "smb.conf", "SID", "users or permissions" };
+
+/* Digests of pairs are added up, because the order of records means nothing */
+static uint64_t pair_digest(const void *key, size_t key_len, const void *value, size_t len)
+{
+	uint8_t bytes[crypto_generichash_BYTES_MIN];
+	crypto_generichash_state state;
+	uint64_t digest = 0;
+
+	(void)crypto_generichash_init(&state, NULL, 0, sizeof(bytes));
+	(void)crypto_generichash_update(&state, key, key_len);
+	(void)crypto_generichash_update(&state, value, len);
+	(void)crypto_generichash_final(&state, bytes, sizeof(bytes));
+	for (size_t i = 0; i < sizeof(digest); i++)
+		digest = digest << 8 | bytes[i];
+	return digest;
+}
+
+/* Samba writes a database's version when it first opens it, which a node that has never served may not have done */
+static int record_add(struct tdb_context *tdb, TDB_DATA key, TDB_DATA data, void *sum)
+{
+	(void)tdb;
+	if (key.dsize < strlen("INFO/") || memcmp(key.dptr, "INFO/", strlen("INFO/")) != 0)
+		*(uint64_t *)sum += pair_digest(key.dptr, key.dsize, data.dptr, data.dsize);
+	return 0;
+}
+
+static bool records_add(struct tdb_context *tdb, void *sum)
+{
+	return tdb_traverse_read(tdb, record_add, sum) >= 0;
+}
+
+/* Without defaults, since the node's own name is one of them */
+static uint64_t settings_digest(const struct smb_conf *conf)
+{
+	uint64_t sum = 0;
+
+	for (const struct smb_section *at = conf->sections; at < conf->sections + conf->n_sections;
+	     at++) {
+		for (size_t i = 0; i < at->n; i++) {
+			char *line =
+			    text_format("%s=%s", at->settings[i].name, at->settings[i].value);
+
+			sum += pair_digest(at->name, strlen(at->name) + 1, line, strlen(line));
+			free(line);
+		}
+	}
+	return sum;
+}
+
+char *old_server_digest(void)
+{
+	struct samba_config all, changed = { .log = NULL };
+	const char *path = local_old_conf();
+	char *digest = NULL;
+
+	if (access(path, F_OK) != 0)
+		return NULL;
+	if (!samba_load(&all, path, SAMBA_ALL, command_query_ms()) ||
+	    !samba_load(&changed, path, SAMBA_CHANGED, command_query_ms())) {
+		digest = text_copy("unreadable");
+	} else if (old_server_is_used(&all.conf)) {
+		char *sid = sid_of(path);
+		uint64_t users = 0;
+
+		(void)databases_read(&all.conf, records_add, &users);
+		digest =
+		    text_format("%016jx%016jx%016jx", (uintmax_t)settings_digest(&changed.conf),
+				(uintmax_t)pair_digest("", 0, sid, sid != NULL ? strlen(sid) : 0),
+				(uintmax_t)users);
+		free(sid);
+	}
+	samba_config_free(&changed);
+	samba_config_free(&all);
+	return digest;
+}
+
+void old_server_compare(struct setup *s, const char *node, const char *digest)
+{
+	struct texts parts = { .n = 0 };
+	char *own, *all;
+
+	if (digest == NULL || s->stage != SETUP_NEW || s->is_undo)
+		return;
+	own = old_server_digest();
+	for (size_t i = 0; i < PARTS; i++)
+		if (own == NULL || strlen(own) != strlen(digest) || strlen(own) != PARTS * DIGITS ||
+		    strncmp(own + i * DIGITS, digest + i * DIGITS, DIGITS) != 0)
+			texts_add(&parts, "%s", part_names[i]);
+	all = texts_join(&parts, ", ");
+	if (parts.n == 0)
+		texts_add(
+		    &s->plan,
+		    "%s and %s are one old server: they have the same smb.conf, SID and users",
+		    s->node, node);
+	else if (s->t->option[TOOL_OPTION_old_server] != NULL)
+		texts_add(&s->plan, "give up the old server of %s, which differs in its %s", node,
+			  all);
+	else
+		setup_refuse(
+		    s,
+		    "%s is a file server too, and differs from %s in its %s; name the one that "
+		    "counts, and run setup there: add %s--old-server %s",
+		    node, s->node, all, s->is_takeover ? "" : "--take-over ", s->node);
+	free(all);
+	free(own);
+	texts_free(&parts);
+}
+
+/* ---- a node that is not taken over ---- */
 
 static bool has_ctdb_databases(void)
 {
@@ -22,21 +197,6 @@ static bool has_ctdb_databases(void)
 		return false;
 	globfree(&found);
 	return true;
-}
-
-/* Distributions install a smb.conf with [homes], [printers] and [print$] */
-static void shares_check(struct setup *s, const struct smb_conf *conf)
-{
-	for (size_t i = 1; i < conf->n_sections; i++) {
-		const char *name = conf->sections[i].name;
-
-		if (!share_has_files(conf, i) || name_equal(name, "homes") ||
-		    name_equal(name, "print$"))
-			continue;
-		setup_refuse(s, "%s is a file server already, with the share [%s]" TAKE, s->node,
-			     name);
-		return;
-	}
 }
 
 static void users_check(struct setup *s, const struct smb_conf *conf, const char *path)
@@ -75,7 +235,7 @@ void old_server_check(struct setup *s)
 		    s->node);
 		return;
 	}
-	if (s->is_takeover)
+	if (s->may_be_old_server)
 		return;
 	text = command_output((const char *const[])SMB_TESTPARM(path));
 	if (text == NULL || smb_conf_parse(text, &conf) != 0) {
@@ -83,7 +243,9 @@ void old_server_check(struct setup *s)
 			     "testparm cannot read the smb.conf of %s; correct it, or move it away",
 			     s->node);
 	} else {
-		shares_check(s, &conf);
+		if (samba_own_share(&conf) != NULL)
+			setup_refuse(s, "%s is a file server already, with the share [%s]" TAKE,
+				     s->node, samba_own_share(&conf));
 		users_check(s, &conf, path);
 	}
 	smb_conf_free(&conf);

@@ -12,9 +12,10 @@
 #include <string.h>
 #include "tools/common/run.h"
 
-#define ATTRIBUTE "cotdb-setup"
-#define WINBIND	  "cotdb-setup-winbind"
-#define ANY_VIEW  "prepared"
+#define ATTRIBUTE  "cotdb-setup"
+#define WINBIND	   "cotdb-setup-winbind"
+#define OLD_SERVER "cotdb-setup-old-server"
+#define ANY_VIEW   "prepared"
 
 char *peers_view(const struct setup *s)
 {
@@ -43,11 +44,14 @@ static int attribute_write(struct setup *s, const char *name, const char *value)
 
 int peers_notify(struct setup *s)
 {
-	char *view = peers_view(s);
+	char *view = peers_view(s), *digest = s->may_be_old_server ? old_server_digest() : NULL;
 	int code = attribute_write(s, WINBIND, !s->is_undo && domain_has_winbind() ? "yes" : NULL);
 
+	if (code == 0 && (s->may_be_old_server || s->is_undo))
+		code = attribute_write(s, OLD_SERVER, digest);
 	if (code == 0)
 		code = attribute_write(s, ATTRIBUTE, s->is_undo ? NULL : view);
+	free(digest);
 	free(view);
 	return code;
 }
@@ -67,26 +71,39 @@ static char *attribute_read(const char *node, const char *name)
 	return view;
 }
 
-char *peers_run(const char *node, const char *command)
+char *peers_run(const char *node, const char *command, const char *input)
 {
-	struct run r = run_function(run_exec,
-				    WORDS("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=5",
-					  "-l", "root", "--", node, command),
-				    command_change_ms());
+	return run_program(WORDS("ssh", "-o", "BatchMode=yes", "-o", "ConnectTimeout=5", "-l",
+				 "root", "--", node, command),
+			   slice_of(input, strlen(input)), command_change_ms())
+	    .output;
+}
 
-	return r.output;
+static json *command_ask(const char *node, const char *command)
+{
+	char *output = peers_run(node, command, "");
+	const char *begin = output != NULL ? strchr(output, '{') : NULL;
+	json *answer = begin != NULL ? json_tokener_parse(begin) : NULL;
+
+	free(output);
+	return answer;
 }
 
 /* The answer of `cotdb setup --local` there. NULL: ssh does not get there, or that node has no such command */
 static json *peer_ask(const struct setup *s, const char *node, const char *option)
 {
+	static const char take_over[] = " --take-over";
 	char *local = request_for_peer(s, cluster_node_is_ready(cib_node_named(s->cib, node)));
-	char *command = text_format("%s %s --json", local, option);
-	char *output = peers_run(node, command);
-	const char *begin = output != NULL ? strchr(output, '{') : NULL;
-	json *answer = begin != NULL ? json_tokener_parse(begin) : NULL;
+	char *command = text_format("%s %s --json", local, option),
+	     *at = strstr(command, take_over);
+	json *answer = command_ask(node, command);
 
-	free(output);
+	/* Release 0.5 does not take that option with --local */
+	if (at != NULL && field_number(answer, "error.code", 0) == TOOL_EXIT_USAGE) {
+		json_object_put(answer);
+		memset(at, ' ', strlen(take_over));
+		answer = command_ask(node, command);
+	}
 	free(command);
 	free(local);
 	return answer;
@@ -120,6 +137,8 @@ static void answer_take(struct setup *s, const struct cib_node *node, json *answ
 		   "problems");
 	texts_take(&s->kept, answer, "kept");
 	texts_take(&s->notes, answer, "notes");
+	texts_add(&s->reached, "%s", node->name);
+	old_server_compare(s, node->name, field_text(answer, "old_server", NULL));
 	if (field(answer, "error") != NULL)
 		return;
 	if (s->stage == SETUP_NEW)
@@ -137,6 +156,7 @@ static bool peer_is_prepared(struct setup *s, const struct cib_node *node)
 					    : (struct cib_history){ .is_probed = false };
 	char *view = attribute_read(node->name, ATTRIBUTE);
 	char *winbind = domain_is_joined_later(s) ? attribute_read(node->name, WINBIND) : NULL;
+	char *digest = s->stage == SETUP_NEW ? attribute_read(node->name, OLD_SERVER) : NULL;
 	const bool is_prepared =
 	    (smbd.is_started || (view != NULL && !smbd.has_failed && !smbd.is_unfit)) &&
 	    (winbind != NULL || !domain_is_joined_later(s));
@@ -144,6 +164,8 @@ static bool peer_is_prepared(struct setup *s, const struct cib_node *node)
 	s->has_failed_peer |= !is_prepared && (smbd.has_failed || smbd.is_unfit);
 	if (view != NULL && s->stage == SETUP_NEW)
 		view_compare(s, node->name, view);
+	old_server_compare(s, node->name, digest);
+	free(digest);
 	free(winbind);
 	free(view);
 	return is_prepared;
@@ -156,8 +178,9 @@ static void peer_check(struct setup *s, const struct cib_node *node)
 	/* The name may lead to another machine */
 	if (strcmp(field_text(answer, "node", ""), node->name) == 0)
 		answer_take(s, node, answer);
-	else if (!s->is_undo && cib_node_presence(node) != CIB_NODE_ONLINE)
-		texts_add(&s->notes, "%s is offline; run setup again when it is back.", node->name);
+	else if (cib_node_presence(node) != CIB_NODE_ONLINE)
+		texts_add(&s->notes, "%s is offline; %s when it is back.", node->name,
+			  s->is_undo ? "run cotdb setup --local --undo there" : "run setup again");
 	else if (s->is_undo || !peer_is_prepared(s, node))
 		texts_add(&s->by_hand, "%s", node->name);
 	json_object_put(answer);
@@ -184,8 +207,7 @@ int peers_change(struct setup *s)
 				      field_text(answer, "error.text",
 						 "no answer through ssh; run this command again"));
 		else
-			report_step(s, s->is_undo ? "%s has its old smb.conf" : "%s is prepared",
-				    node);
+			report_step(s, s->is_undo ? "%s is restored" : "%s is prepared", node);
 		texts_take(&s->notes, answer, "notes");
 		json_object_put(answer);
 	}

@@ -34,12 +34,13 @@ static bool live_read(struct setup_registry *registry)
 	run_end(&list);
 	registry->text = testparm.output;
 	registry->log = testparm.errors;
-	is_read = list.failure[0] == '\0' && testparm.failure[0] == '\0' &&
-		  smb_conf_parse(text_format("%s%s",
-					     strncmp(list.output, "[global]\n", 9) == 0 ? "" : "[global]\n",
-					     list.output),
-				 &registry->own) == 0 &&
-		  smb_conf_parse(text_copy(testparm.output), &registry->effective) == 0;
+	is_read =
+	    list.failure[0] == '\0' && testparm.failure[0] == '\0' &&
+	    smb_conf_parse(
+		text_format("%s%s", strncmp(list.output, "[global]\n", 9) == 0 ? "" : "[global]\n",
+			    list.output),
+		&registry->own) == 0 &&
+	    smb_conf_parse(text_copy(testparm.output), &registry->effective) == 0;
 	registry->own_index = samba_index_make(&registry->own);
 	free(list.output);
 	return is_read;
@@ -48,7 +49,8 @@ static bool live_read(struct setup_registry *registry)
 /* The usual cause is a database that waits for a node, or for the data of an earlier cluster on this filesystem */
 static void unreadable_refuse(struct setup *s)
 {
-	struct run r = run_function(run_exec, WORDS("cotdb", "health", "--json"), command_query_ms());
+	struct run r =
+	    run_function(run_exec, WORDS("cotdb", "health", "--json"), command_query_ms());
 	json *health = r.output != NULL ? json_tokener_parse(r.output) : NULL;
 	const size_t n_before = s->refusals.n;
 
@@ -61,7 +63,8 @@ static void unreadable_refuse(struct setup *s)
 			       "its users and shares; then repeat this command. Otherwise see "
 			       "cotdb health");
 	if (s->refusals.n == n_before)
-		setup_refuse(s, "Samba cannot read its registry; see cotdb health, or give a longer --timeout if it is only slow");
+		setup_refuse(s, "Samba cannot read its registry; see cotdb health, or give a "
+				"longer --timeout if it is only slow");
 	json_object_put(health);
 	free(r.output);
 }
@@ -266,8 +269,8 @@ void registry_plan(struct setup *s)
 	for (size_t i = 0; i < changes.n; i++)
 		change_plan(s, &changes.of[i]);
 	mount_lists_plan(s);
-	if (s->old.n_sections > 0 && (changes.n > 0 || s->registry.text == NULL) &&
-	    s->refusals.n == 0)
+	sid_plan(s);
+	if (s->is_old_conf_usable && (changes.n > 0 || s->registry.text == NULL))
 		takeover_try(s);
 	registry_changes_free(&changes);
 }

@@ -52,9 +52,7 @@ void global_compare(struct setup *s, unsigned int parts, struct registry_changes
 /* changes may have one for [global] already */
 void shares_compare(struct setup *s, struct registry_changes *changes);
 void mount_lists_compare(struct setup *s, struct registry_changes *changes);
-/* After mount_lists_compare(), and after its changes have been written */
 void mount_lists_plan(struct setup *s);
-int mount_lists_end(struct setup *s);
 /* conf: with the shares that changes adds */
 void continuous_shares_compare(struct setup *s, const struct smb_conf *conf,
 			       struct registry_changes *changes);

@@ -83,7 +83,8 @@ static bool has_setups_list(const struct setup *s, size_t section)
 
 	return list != NULL && list[0] != '\0' &&
 	       smb_conf_text(&s->registry.effective, 0, SHARE_MOUNTS_SETTING, "")[0] == '\0' &&
-	       (in_old == 0 || !text_is(list, smb_conf_text(&s->old, in_old, SHARE_MOUNTS_SETTING, "")));
+	       (in_old == 0 ||
+		!text_is(list, smb_conf_text(&s->old, in_old, SHARE_MOUNTS_SETTING, "")));
 }
 
 /* Resolves the path, or else its nearest parent that exists. "": it cannot be resolved. */
@@ -160,7 +161,8 @@ static void list_compare(struct setup *s, size_t section, const struct known_mou
 	char *text;
 
 	if (directory == NULL ||
-	    keeps_ids(s, known, directory, smb_conf_text(conf, section, SHARE_MOUNTS_SETTING, ""))) {
+	    keeps_ids(s, known, directory,
+		      smb_conf_text(conf, section, SHARE_MOUNTS_SETTING, ""))) {
 		change = registry_change_of(changes, name);
 		change->deleted = SHARE_MOUNTS_SETTING;
 		layout_set(&change->pairs, SHARE_MOUNTS_SETTING, "");
@@ -179,7 +181,7 @@ static void list_compare(struct setup *s, size_t section, const struct known_mou
 	free(text);
 }
 
-static bool is_done(const struct setup *s)
+bool mount_lists_are_done(const struct setup *s)
 {
 	return cib_property(s->cib, PROPERTY) != NULL;
 }
@@ -188,7 +190,8 @@ static void admins_lists_name(struct setup *s)
 {
 	const struct smb_conf *own = &s->registry.own;
 
-	for (const struct smb_section *at = own->sections; at < own->sections + own->n_sections; at++) {
+	for (const struct smb_section *at = own->sections; at < own->sections + own->n_sections;
+	     at++) {
 		const char *list = smb_section_text(at, SHARE_MOUNTS_SETTING);
 		char *text;
 
@@ -208,7 +211,7 @@ void mount_lists_compare(struct setup *s, struct registry_changes *changes)
 	bool has_any = false;
 
 	s->keeps_mount_lists = false;
-	if (is_done(s)) {
+	if (mount_lists_are_done(s)) {
 		admins_lists_name(s);
 		return;
 	}
@@ -216,7 +219,8 @@ void mount_lists_compare(struct setup *s, struct registry_changes *changes)
 		has_any |= has_setups_list(s, i);
 	if (has_any && !s->may_change_ids) {
 		r = run_function(directories_print, s, command_query_ms());
-		if (mounts_read_details(MOUNT_DETAILS_PATH, &known.here) == 0 && r.failure[0] == '\0')
+		if (mounts_read_details(MOUNT_DETAILS_PATH, &known.here) == 0 &&
+		    r.failure[0] == '\0')
 			nodes_ask(s, &known);
 		else
 			known.is_partial = true;
@@ -236,7 +240,7 @@ void mount_lists_compare(struct setup *s, struct registry_changes *changes)
 
 void mount_lists_plan(struct setup *s)
 {
-	if (s->stage == SETUP_DONE && !is_done(s) && !s->keeps_mount_lists)
+	if (s->stage == SETUP_DONE && !mount_lists_are_done(s) && !s->keeps_mount_lists)
 		texts_add(&s->plan, "Pacemaker: record in the property " PROPERTY
 				    " that any " SHARE_MOUNTS_SETTING " is yours from now on");
 }
@@ -249,5 +253,6 @@ int mount_lists_end(struct setup *s)
 			  "Connected clients keep their share's " SHARE_MOUNTS_SETTING
 			  ". Before you mount anything below a share, let them reconnect: cotdb "
 			  "rolling-restart does that.");
-	return is_done(s) || s->keeps_mount_lists ? 0 : property_set(s, PROPERTY, "admin");
+	return mount_lists_are_done(s) || s->keeps_mount_lists ? 0
+							       : property_set(s, PROPERTY, "admin");
 }

@@ -48,7 +48,7 @@ static void share_settings(const struct setup *s, const struct setup_share *shar
 			   struct layout_pairs *pairs)
 {
 	const char *list = smb_conf_text(now, 0, VETO, "");
-	const char *lock = storage_lock_veto(s, share->path);
+	const char *lock = share->is_homes ? NULL : storage_lock_veto(s, share->path);
 
 	layout_samba_share(pairs, share->path, is_root_local);
 	if (share->old != 0) {
@@ -91,7 +91,7 @@ static void existing_compare(struct setup *s, const struct setup_share *share,
 	const size_t in_own = samba_index_find(&s->registry.own_index, share->name);
 	const char *path = smb_conf_text(now, section, "path", "");
 	const char *vetoed = smb_conf_text(now, section, VETO, "");
-	const char *lock = storage_lock_veto(s, share->path);
+	const char *lock = share->is_homes ? NULL : storage_lock_veto(s, share->path);
 	struct layout_pairs wanted = { .n = 0 }, missing = { .n = 0 };
 
 	share_settings(s, share, now, false, &wanted);
@@ -100,9 +100,11 @@ static void existing_compare(struct setup *s, const struct setup_share *share,
 						  in_own != 0 ? in_own : section, w->name, NULL);
 		char *line;
 
+		if (strcmp(w->name, "path") == 0 && strcmp(path, w->value) == 0)
+			continue;
 		if (strcmp(w->name, "path") == 0 && path[0] == '\0' && in_own != 0) {
 			layout_set(&missing, "path", w->value);
-		} else if (strcmp(w->name, "path") == 0 && strcmp(path, w->value) != 0) {
+		} else if (strcmp(w->name, "path") == 0) {
 			setup_refuse(
 			    s, "the share [%s] has the path %s already; change it with net conf",
 			    share->name, path);
@@ -224,5 +226,5 @@ int registry_write_shares(struct setup *s)
 	else if (code == 0 && changes.n > 1)
 		report_step(s, "%zu shares are in the registry", changes.n);
 	registry_changes_free(&changes);
-	return code == 0 ? mount_lists_end(s) : code;
+	return code;
 }

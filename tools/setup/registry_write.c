@@ -239,7 +239,8 @@ static int commit(struct setup *s, const struct made *made, size_t n)
 		return 0;
 	return tool_fail(s->t, error == -ETIMEDOUT ? TOOL_EXIT_TIMEOUT : TOOL_EXIT_FAILED,
 			 "cannot write the shares into the registry: %s; run this command again",
-			 error == -ESTALE ? "one has just been added or deleted" : strerror(-error));
+			 error == -ESTALE ? "one has just been added or deleted"
+					  : strerror(-error));
 }
 
 int registry_changes_write(struct setup *s, const struct registry_changes *changes)
@@ -256,9 +257,9 @@ int registry_changes_write(struct setup *s, const struct registry_changes *chang
 		progress_show(s->t, "writing", "the shares", i, changes->n);
 		failure = batch_make(&made[i], registry_batch_size(changes, i));
 	}
-	code = failure != NULL ? tool_fail(s->t, TOOL_EXIT_FAILED, "cannot write the shares: %s",
-					   failure)
-			       : commit(s, made, changes->n);
+	code = failure != NULL
+		   ? tool_fail(s->t, TOOL_EXIT_FAILED, "cannot write the shares: %s", failure)
+		   : commit(s, made, changes->n);
 	for (size_t i = 0; i < changes->n; i++) {
 		free(made[i].key.dptr);
 		free(made[i].values.dptr);

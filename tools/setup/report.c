@@ -37,6 +37,7 @@ static void text_put(json *object, const char *name, char *taken)
 static json *answer_new(const struct setup *s)
 {
 	json *answer = json_object_new_object();
+	char *digest = s->is_local && s->may_be_old_server ? old_server_digest() : NULL;
 
 	text_put(answer, "node", text_copy(s->node));
 	json_object_object_add(answer, "plan", array_of(&s->plan));
@@ -44,6 +45,9 @@ static json *answer_new(const struct setup *s)
 	json_object_object_add(answer, "notes", array_of(&s->notes));
 	if (s->is_local)
 		text_put(answer, "view", peers_view(s));
+	if (digest != NULL)
+		add_text(answer, "old_server", digest);
+	free(digest);
 	if (s->by_hand.n > 0) {
 		json *by_hand = json_object_new_object();
 
@@ -88,17 +92,18 @@ static void plan_print(const struct setup *s, FILE *out)
 	list_print(out, "  * ", &s->kept);
 }
 
-int report_refusals(struct setup *s)
+int report_refusals(struct setup *s, const char *state)
 {
 	const char *first =
 	    s->refusals.n > 0 ? s->refusals.text[0] : "other nodes are not prepared";
 	json *answer;
 
+	progress_clear();
 	if (!s->t->is_json) {
 		list_print(stderr, "* ", &s->refusals);
 		by_hand_print(s, stderr);
-		return tool_fail(s->t, TOOL_EXIT_FAILED,
-				 "nothing was changed; afterwards, run this command again");
+		return tool_fail(s->t, TOOL_EXIT_FAILED, "%s; afterwards, run this command again",
+				 state);
 	}
 	answer = answer_new(s);
 	json_object_object_add(answer, "error", json_outcome(TOOL_EXIT_FAILED, first));
@@ -120,6 +125,7 @@ int report_dry_run(struct setup *s)
 		text_put(answer, "commands", commands);
 		return tool_print_json(s->t, answer, TOOL_EXIT_OK);
 	}
+	progress_clear();
 	plan_print(s, stderr);
 	list_print(stderr, "", &s->notes);
 	by_hand_print(s, stderr);
@@ -134,6 +140,7 @@ int report_confirm(struct setup *s)
 	int code;
 
 	if (!t->is_json) {
+		progress_clear();
 		plan_print(s, stdout);
 		(void)fflush(stdout);
 	}

@@ -160,16 +160,21 @@ int request_read(struct setup *s)
 	s->is_local = t->option[TOOL_OPTION_local] != NULL;
 	s->is_undo = t->option[TOOL_OPTION_undo] != NULL;
 	s->is_dry = t->option[TOOL_OPTION_dry_run] != NULL;
-	s->is_takeover = t->option[TOOL_OPTION_take_over] != NULL;
+	s->is_takeover = !s->is_local && t->option[TOOL_OPTION_take_over] != NULL;
+	s->may_be_old_server = t->option[TOOL_OPTION_take_over] != NULL;
 	s->is_pcs = output != NULL && strcmp(output, "pcs") == 0;
 	if (s->is_undo)
 		return tool_allow_only(
 		    t, TOOL_SET(undo) | TOOL_SET(local) | TOOL_SET(dry_run) | TOOL_SET(yes),
 		    "with --undo");
-	if (s->is_takeover && (code = tool_allow_only(t, ~(TOOL_SET(local) | TOOL_SET(join)),
-						      "with --take-over")) != 0)
+	code = s->may_be_old_server
+		   ? tool_allow_only(t, ~TOOL_SET(join), "with --take-over")
+		   : tool_allow_only(t, ~TOOL_SET(old_server), "without --take-over");
+	if (code != 0)
 		return code;
-	if (s->is_local && (code = tool_allow_only(t, ~TOOL_SET(continuous), "with --local")) != 0)
+	if (s->is_local &&
+	    (code = tool_allow_only(t, ~(TOOL_SET(continuous) | TOOL_SET(old_server)),
+				    "with --local")) != 0)
 		return code;
 	if (output != NULL && !s->is_pcs && strcmp(output, "crm") != 0)
 		return tool_fail(t, TOOL_EXIT_USAGE, "--output must be crm or pcs");
@@ -233,15 +238,20 @@ static void option_add(struct texts *words, const char *option, const char *valu
 /* One share stands for the filesystem, and one new address for each interface */
 char *request_for_peer(const struct setup *s, bool has_mount)
 {
+	const struct setup_share *share = s->storage_share;
 	struct texts words = { .n = 0 }, nics = { .n = 0 };
 	char *text;
 
-	texts_add(&words, "cotdb setup --local%s", s->is_undo ? " --undo" : "");
-	for (const struct setup_share *share = s->share;
-	     has_mount && words.n == 1 && share < s->share + s->n_shares; share++) {
-		if (share_name_fault(share->name) != NULL || share_path_fault(share->path) != NULL)
-			continue;
-		text = text_format("%s=%s", share->name, share->path);
+	texts_add(&words, "cotdb setup --local%s",
+		  s->is_undo				     ? " --undo"
+		  : s->is_takeover && s->stage != SETUP_DONE ? " --take-over"
+							     : "");
+	if (has_mount && share != NULL) {
+		const bool is_plain =
+		    share_name_fault(share->name) == NULL && share_path_fault(share->path) == NULL;
+
+		text = is_plain ? text_format("%s=%s", share->name, share->path)
+				: text_format("any=%s", s->storage.mount_point);
 		option_add(&words, "--share", text);
 		free(text);
 	}

@@ -46,7 +46,8 @@ void restart_plan(struct setup *s)
 int smbd_reload(struct setup *s)
 {
 	if (s->holds_smbd || s->restarts_smbd ||
-	    (s->continuous.n == 0 && !s->turns_off_multichannel && !s->deletes_mount_lists && !unfinished_is_continued(s)))
+	    (s->continuous.n == 0 && !s->turns_off_multichannel && !s->deletes_mount_lists &&
+	     !unfinished_is_continued(s)))
 		return 0;
 	return command_change(s, WORDS("smbcontrol", "all", "reload-config"), NULL);
 }

@@ -37,10 +37,12 @@
 #include "tools/layout/layout.h"
 #include "tools/smb_conf/load.h"
 
-#define SETUP_MOST	 4096 /* shares */
+#define SETUP_MOST 4096 /* shares */
 /* The recovery lock, below the mount point; and where release 0.4 has put it */
 #define SETUP_LOCK     RECLOCK_DIRECTORY "/lock"
 #define SETUP_OLD_LOCK ".cotdb.lock"
+/* The copy of a username map, below the mount point */
+#define SETUP_MAP RECLOCK_DIRECTORY "/username.map"
 
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
 
@@ -53,6 +55,8 @@ struct texts {
 struct setup_share {
 	char *name, *path;
 	size_t old; /* its section in the configuration that is taken over; 0: it is new */
+	bool
+	    is_homes; /* each user has a directory somewhere on the filesystem, whose mount point is `path` */
 };
 
 /* A filesystem for shares */
@@ -99,6 +103,7 @@ struct setup {
 	struct service_addresses addresses;
 	struct texts voters; /* those that were named, and those that are found */
 	bool is_local, is_undo, is_dry, is_pcs, is_takeover;
+	bool may_be_old_server; /* --take-over, also with --local */
 
 	/* What is found */
 	struct cib *cib; /* as it was at the beginning */
@@ -111,19 +116,24 @@ struct setup {
 	bool samba_has_persistent; /* persistent handles; false without --continuous */
 	struct setup_registry registry;
 	struct mounts mounts;
-	struct smb_conf old;	      /* of the server that is taken over */
+	struct smb_conf old; /* of the server that is taken over */
 	struct samba_index old_index;
-	char *old_log;		      /* testparm's log for `old`; may be NULL */
-	struct setup_storage storage; /* of the shares that are asked for */
-	struct setup_storage base;    /* that cotdb and smbd are placed by */
+	struct samba_config
+	    old_all; /* the same with all settings, and testparm's log, which may be NULL */
+	struct setup_storage storage;		 /* of the shares that are asked for */
+	const struct setup_share *storage_share; /* the first of those; may be NULL */
+	struct setup_storage base;		 /* that cotdb and smbd are placed by */
 	struct service_addresses new_addresses;
 	struct texts servers;
-	struct texts services; /* that systemd starts on this node, and must not */
-	struct texts peers;    /* to be changed through ssh */
-	struct texts by_hand;  /* to be changed, and ssh does not reach them */
-	bool has_failed_peer;  /* smbd has failed on one of those */
-	char *workgroup;       /* of the realm */
-	bool has_old_lock;     /* SETUP_OLD_LOCK */
+	struct texts services;	 /* that systemd starts on this node, and must not */
+	struct texts peers;	 /* to be changed through ssh */
+	struct texts by_hand;	 /* to be changed, and ssh does not reach them */
+	bool has_failed_peer;	 /* smbd has failed on one of those */
+	struct texts reached;	 /* the other servers that ssh reaches */
+	char *workgroup;	 /* of the realm */
+	bool has_old_lock;	 /* SETUP_OLD_LOCK */
+	bool is_old_conf_usable; /* the registry can hold its text, and it has a share for it */
+	bool was_server;	 /* for --undo: this node had users or shares before setup */
 	bool has_old_usershares;
 	bool has_old_users; /* the cluster already has the users of the old server */
 
@@ -134,6 +144,9 @@ struct setup {
 	bool writes_conf; /* smb.conf of this node */
 	bool is_joining, sets_winbindd, restarts_smbd, turns_off_multichannel;
 	bool deletes_mount_lists, keeps_mount_lists; /* those of release 0.5 */
+	char *map_source, *map_copy;		     /* a username map that is copied; NULL: none */
+	char *interfaces;	   /* for "bind interfaces only"; NULL: that is not taken over */
+	bool binds_nonlocal;	   /* smbd has to listen at addresses that its node lacks */
 	char *password;		   /* for the join; NULL: it is in a file */
 	char *authentication_copy; /* the path at which net reads that file */
 	struct domain_dns dns;
@@ -174,13 +187,17 @@ void owned_list(const struct cib *cib, const struct setup_owned *owned, struct t
 void network_check(struct setup *s);
 
 /* storage.c */
+/* Fills s->mounts, which the other functions need */
+void storage_read(struct setup *s);
 void storage_check(struct setup *s);
+/* Plans root's directory on the filesystem, if the recovery lock has not brought it */
+void storage_root_directory_plan(struct setup *s);
 /* The recovery lock for a new cotdb; NULL: none. The caller frees the result. */
 char *storage_lock(const struct setup *s);
-/* The name that a share of that directory has to veto; NULL: it does not contain a lock of setup's */
+/* The name that a share of that directory has to veto; NULL: it contains neither a lock nor a map of setup's */
 const char *storage_lock_veto(const struct setup *s, const char *path);
-/* Whether the directory is on a shared filesystem, or on one that Pacemaker mounts */
-bool storage_is_for_shares(const struct setup *s, const char *directory);
+/* The mount point of the shared filesystem, or of the one that Pacemaker mounts, with that directory; NULL: it is local */
+const char *storage_mount_point(const struct setup *s, const char *directory);
 /* Whether this node has all that Pacemaker mounts above or below a resolved directory */
 bool storage_is_all_mounted(const struct setup *s, const char *target);
 /* For a cluster that is configured already: whether smbd waits for the filesystem */
@@ -204,15 +221,45 @@ const char *local_old_conf(void);
 const char *local_cluster_conf(void);
 void local_plan(struct setup *s);
 int local_prepare(struct setup *s);
-int local_restore(struct setup *s);
-/* old_server.c: whether ctdbd or a single server has something here that a new cluster would hide */
+/* Puts the old smb.conf back; or that text instead, and keeps the old one at that path */
+int local_restore(struct setup *s, const char *text, const char *old_path);
+
+/* old_server.c; conf is loaded with SAMBA_ALL */
+/* Whether ctdbd or a single server has something here that a new cluster would hide */
 void old_server_check(struct setup *s);
+/* Where the server keeps that database; the caller's to free() */
+char *old_server_database(const struct smb_conf *conf, const char *name);
+/* Adds what its databases name to a scope of accounts. False: they cannot be read. */
+bool old_server_scope_add(const struct smb_conf *conf, json *scope);
+/* Whether it has users, or shares that an admin has made */
+bool old_server_is_used(const struct smb_conf *conf);
+/* What two nodes that are one server have in common; the caller's to free(). NULL: this node was no server. */
+char *old_server_digest(void);
+/* Refuses another node whose server, with that digest, is not the one that is taken over */
+void old_server_compare(struct setup *s, const char *node, const char *digest);
+
+/* accounts.c */
+/* This node's table for that scope (daemon/samba/account_table.h); the caller's to put. NULL: it cannot be read. */
+json *accounts_here(json *scope);
+/* It needs the rest of the plan */
+void accounts_check(struct setup *s);
+/* For a new cluster whose users have been copied */
+int accounts_check_live(struct setup *s);
+/* accounts_mend.c: the commands that give `theirs` the accounts of `ours`; the caller's to free(). With only_users, they
+ * just add the users that it lacks. */
+char *accounts_commands(json *ours, json *theirs, json *scope, bool only_users);
+
+/* sid.c */
+/* The SID of the server with that smb.conf; NULL: it has none. The caller frees the result. */
+char *sid_of(const char *conf);
+void sid_plan(struct setup *s);
+int sid_record(struct setup *s);
 
 /* peers.c */
 void peers_check(struct setup *s);
 int peers_change(struct setup *s);
 /* What a shell command prints on that node, through root's ssh; may be NULL. The caller frees the result. */
-char *peers_run(const char *node, const char *command);
+char *peers_run(const char *node, const char *command, const char *input);
 /* What has to be the same on all nodes; the caller's to free() */
 char *peers_view(const struct setup *s);
 /* Lets the other nodes know whether this one is prepared */
@@ -285,6 +332,12 @@ int registry_write_shares(struct setup *s);
 /* That value of "veto files" with one more name; the caller's to free() */
 char *registry_veto_add(const char *list, const char *name);
 
+/* registry_mounts.c */
+/* When the registry is complete: records that no list of release 0.5 is left, if that is so */
+int mount_lists_end(struct setup *s);
+/* Whether that was recorded before this run */
+bool mount_lists_are_done(const struct setup *s);
+
 /* registry_continuous.c */
 /* Asks the installed Samba what it can do */
 void continuous_read(struct setup *s);
@@ -317,8 +370,18 @@ void dns_update(struct setup *s);
 void undo_plan(struct setup *s);
 int undo_resources(struct setup *s);
 
+/* undo_server.c: gives a server that was taken over the cluster's users and shares */
+void undo_server_plan(struct setup *s);
+/* Before the resources are deleted: notes for each node whether it has the newest databases */
+int undo_server_begin(struct setup *s);
+/* After that; it also restores the smb.conf of a node that was no server */
+int undo_server_end(struct setup *s);
+/* For a new cluster that is about to serve: forgets the notes that an earlier --undo has left */
+int undo_server_forget(struct setup *s);
+
 /* report.c */
-int report_refusals(struct setup *s);
+/* state: what setup leaves behind */
+int report_refusals(struct setup *s, const char *state);
 int report_dry_run(struct setup *s);
 /* Shows the plan, and asks */
 int report_confirm(struct setup *s);
@@ -338,7 +401,9 @@ unsigned int command_change_ms(void);
 char *command_output(const char *const *argv);
 /* Runs a program that changes something; if it fails, the error quotes its output. input may be NULL. */
 int command_change(struct setup *s, const char *const *argv, const char *input);
-/* The same without reporting. Returns NULL, or why it has failed. *output, unless that is NULL, gets all that it has
+/* What work() prints in a child process, as JSON; the caller's to put. NULL: it has failed, or hangs. */
+json *command_json(int (*work)(const void *arg), const void *arg);
+/* As command_change(), without reporting. Returns NULL, or why it has failed. *output, unless that is NULL, gets all that it has
  * printed, on one line. Both are the caller's to free(). */
 char *command_try(const char *const *argv, const char *input, char **output);
 /* A text in memory, which children can open by its path */
@@ -348,6 +413,8 @@ struct command_file {
 };
 struct command_file command_file_open(const char *text);
 void command_file_close(struct command_file *file);
+/* The caller frees the result. NULL, with errno: the file cannot be read. */
+char *file_text(const char *path);
 bool command_exists(const char *name);
 static inline bool text_is(const char *a, const char *b)
 {

@@ -70,8 +70,8 @@ static struct setup_storage storage_of(struct setup *s, const char *path)
 	} else if (found.resource == NULL && !mount_is_shared(m)) {
 		setup_refuse(
 		    s,
-		    "%s is on a local filesystem of %s (%s on %s); mount a cluster filesystem "
-		    "there, or let a Filesystem resource mount a shared disk",
+		    "%s is on a local filesystem of %s (%s on %s); use a directory on the cluster "
+		    "filesystem, mount one there, or let a Filesystem resource mount a shared disk",
 		    path, s->node, m->type, m->directory);
 	} else {
 		found.mount_point = m->directory;
@@ -109,7 +109,7 @@ static int *directories_errors(const struct setup *s)
 	at = r.output;
 	for (size_t i = 0; i < s->n_shares; i++)
 		errors[i] = at != NULL && at[strspn(at, "\n")] != '\0' ? (int)strtol(at, &at, 10)
-								      : ETIMEDOUT;
+								       : ETIMEDOUT;
 	free(r.output);
 	return errors;
 }
@@ -159,7 +159,8 @@ static void directories_plan(struct setup *s)
 
 		if (errors[i] == ENOENT && share->old != 0)
 			setup_refuse(
-			    s, "the path of [%s], %s, does not exist; create it, or delete the share",
+			    s,
+			    "the path of [%s], %s, does not exist; create it, or delete the share",
 			    share->name, share->path);
 		else if (errors[i] == ENOENT)
 			texts_add(&s->plan,
@@ -205,9 +206,9 @@ bool storage_is_all_mounted(const struct setup *s, const char *target)
 	return true;
 }
 
-bool storage_is_for_shares(const struct setup *s, const char *directory)
+const char *storage_mount_point(const struct setup *s, const char *directory)
 {
-	return storage_used(s, directory).mount_point != NULL;
+	return storage_used(s, directory).mount_point;
 }
 
 static bool smbd_needs(const struct cib *cib, const struct cib_primitive *mount)
@@ -366,32 +367,50 @@ static void lock_find(struct setup *s)
 			  point);
 }
 
-void storage_check(struct setup *s)
+void storage_root_directory_plan(struct setup *s)
 {
-	const size_t refusals = s->refusals.n;
-	int error = mounts_read(MOUNTS_PATH, &s->mounts);
+	if (s->makes_lock_directory || base_has(s, root_directory_test, RECLOCK_DIRECTORY))
+		return;
+	s->makes_lock_directory = true;
+	texts_add(&s->plan, "create %s/" RECLOCK_DIRECTORY " (mode 0700)", s->base.mount_point);
+}
+
+void storage_read(struct setup *s)
+{
+	const int error = mounts_read(MOUNTS_PATH, &s->mounts);
 
 	if (error != 0)
 		setup_refuse(s, "cannot read " MOUNTS_PATH ": %s", strerror(-error));
-	for (size_t i = 0; error == 0 && i < s->n_shares; i++) {
+}
+
+void storage_check(struct setup *s)
+{
+	const size_t refusals = s->refusals.n;
+
+	if (s->mounts.n == 0)
+		return;
+	for (size_t i = 0; i < s->n_shares; i++) {
 		struct setup_storage found = storage_of(s, s->share[i].path);
 
-		if (s->storage.mount_point == NULL)
+		if (s->storage.mount_point == NULL) {
 			s->storage = found;
-		else if (found.mount_point != NULL && found.mount_point != s->storage.mount_point)
+			s->storage_share = found.mount_point != NULL ? &s->share[i] : NULL;
+		} else if (found.mount_point != NULL &&
+			   found.mount_point != s->storage.mount_point) {
 			setup_refuse(
 			    s,
-			    "the shares are on two filesystems, %s and %s; set up those of "
-			    "one, and add the others with net conf",
-			    s->storage.mount_point, found.mount_point);
+			    "the shares are on two filesystems, %s and %s; leave out [%s], and "
+			    "add it later with net conf",
+			    s->storage.mount_point, found.mount_point, s->share[i].name);
+		}
 	}
-	if (s->is_local || error != 0)
+	if (s->is_local)
 		return;
 	base_find(s);
 	lock_filesystem_check(s);
-	if (s->refusals.n == refusals)
+	if (s->refusals.n == refusals || s->storage.mount_point != NULL)
 		lock_find(s);
-	if (s->refusals.n > refusals || s->n_shares == 0)
+	if (s->storage.mount_point == NULL)
 		return;
 	directories_plan(s);
 	if (s->storage.resource == NULL && s->stage == SETUP_NEW)
@@ -439,16 +458,27 @@ static bool lock_resolve(const struct setup *s, char resolved[PATH_MAX])
 	return is_file;
 }
 
+static bool contains_map(const struct setup *s, const char *directory)
+{
+	const char *map =
+	    s->map_copy != NULL ? s->map_copy : registry_setting(s, "username map", "");
+
+	return path_ends_with(map, "/" SETUP_MAP) && path_is_below(map, directory);
+}
+
 const char *storage_lock_veto(const struct setup *s, const char *path)
 {
 	char resolved[PATH_MAX], lock[PATH_MAX];
+	bool has_lock;
 
 	mounts_resolve(&s->mounts, path, resolved);
-	if (!lock_resolve(s, lock) || !path_is_below(lock, resolved))
-		return NULL;
-	if (path_ends_with(lock, "/" SETUP_LOCK))
-		return RECLOCK_DIRECTORY;
-	return path_ends_with(lock, "/" SETUP_OLD_LOCK) ? SETUP_OLD_LOCK : NULL;
+	has_lock = lock_resolve(s, lock) && path_is_below(lock, resolved);
+	if (has_lock && path_ends_with(lock, "/" SETUP_OLD_LOCK))
+		return contains_map(s, resolved) ? SETUP_OLD_LOCK "/" RECLOCK_DIRECTORY
+						 : SETUP_OLD_LOCK;
+	return (has_lock && path_ends_with(lock, "/" SETUP_LOCK)) || contains_map(s, resolved)
+		   ? RECLOCK_DIRECTORY
+		   : NULL;
 }
 
 /* setup itself makes smbd depend on the filesystem that the cluster was built on */
@@ -483,8 +513,8 @@ int storage_make_directories(struct setup *s)
 	}
 	for (size_t i = 0; code == 0 && i < s->n_shares; i++)
 		if (errors[i] == ENOENT && s->share[i].old == 0)
-			code = command_change(s, WORDS("mkdir", "-p", "-m", "1777", s->share[i].path),
-					      NULL);
+			code = command_change(
+			    s, WORDS("mkdir", "-p", "-m", "1777", s->share[i].path), NULL);
 	free(errors);
 	return code;
 }

@@ -10,21 +10,24 @@
 
 #include <dirent.h>
 #include <stdlib.h>
-#include "daemon/samba/share.h"
+#include "lib/shell_word.h"
+#include "lib/utf8.h"
 #include "tools/common/name.h"
 #include "tools/layout/layout.h"
 #include "tools/smb_conf/obstacles.h"
 
 #define IDMAP_BACKEND "idmap config * : backend"
 #define TDBSAM	      "tdbsam"
+#define BY_HAND	      "; see \"A domain member, or users in LDAP\" in install.md"
 #define USERSHARES    "usershare max shares"
 
 bool takeover_leaves_out(const char *name)
 {
 	static const char *const names[] = {
-		"netbios name",	 "interfaces",	    "config backend", "registry shares",
-		"private dir",	 "state directory", "lock directory", "cache directory",
-		"pid directory", "passdb backend",  "clustering",     "ctdbd socket",
+		"netbios name",		"interfaces",	   "config backend", "registry shares",
+		"private dir",		"state directory", "lock directory", "cache directory",
+		"pid directory",	"passdb backend",  "clustering",     "ctdbd socket",
+		"bind interfaces only",
 	};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
@@ -38,14 +41,6 @@ char *takeover_with_fileid(const char *modules)
 	if (smb_list_has(modules, "fileid"))
 		return text_copy(modules);
 	return text_format("%s%sfileid", modules, modules[0] != '\0' ? " " : "");
-}
-
-const char *takeover_passdb(const struct setup *s)
-{
-	const char *backend = smb_conf_text(&s->old, 0, "passdb backend", TDBSAM);
-
-	return strncmp(backend, TDBSAM ":/", strlen(TDBSAM ":/")) == 0 ? strchr(backend, '/')
-								       : NULL;
 }
 
 static bool is_copied(const char *name)
@@ -81,50 +76,97 @@ void takeover_settings(const struct setup *s, size_t section, struct layout_pair
 		layout_set(pairs, IDMAP_BACKEND, "tdb");
 	if (section == 0 && s->has_old_usershares)
 		layout_set(pairs, USERSHARES, "0");
+	if (section == 0)
+		takeover_machine_settings(s, pairs);
 }
 
-static void share_take(struct setup *s, size_t section, size_t n_given)
+static bool is_single_server(struct setup *s)
 {
-	const char *name = s->old.sections[section].name;
-	const char *obstacle = samba_section_obstacle(&s->old, section);
-	char path[PATH_MAX];
+	const char *backend = smb_conf_text(&s->old, 0, "passdb backend", TDBSAM);
+	const size_t n_before = s->refusals.n;
 
-	if (obstacle != NULL) {
-		texts_add(&s->plan, "[%s] is not taken over: %s", name, obstacle);
-		if (smb_conf_text(&s->old, 0, "default service", "")[0] != '\0')
-			setup_refuse(
-			    s,
-			    "[%s] is not taken over, so its clients would get the \"default "
-			    "service\"; delete one of the two",
-			    name);
-		return;
-	}
-	for (size_t i = 0; i < n_given; i++)
-		if (name_equal(name, s->share[i].name))
-			setup_refuse(s, "the old server has a share [%s] already", name);
-	if (strchr(name, '%') != NULL || share_path(&s->old, section, path) != SHARE_WHOLE)
+	if (smb_conf_bool(&s->old, 0, "clustering", false))
+		setup_refuse(
+		    s,
+		    "the old smb.conf has \"clustering = yes\"; if ctdbd has run here, use cotdb "
+		    "migrate (migration.md), and otherwise delete that line");
+	if (smb_conf_text(&s->old, 0, "realm", "")[0] != '\0' ||
+	    strstr(s->old_all.log, "\nServer role: ROLE_STANDALONE\n") == NULL)
+		setup_refuse(s, "--take-over needs a standalone server, and this one belongs to a "
+				"domain" BY_HAND);
+	else if (strcmp(backend, "smbpasswd") == 0 || strncmp(backend, "smbpasswd:", 10) == 0)
+		setup_refuse(
+		    s,
+		    "--take-over needs \"passdb backend = tdbsam\"; delete that setting from "
+		    "smb.conf, and then run: pdbedit -i %s -e tdbsam",
+		    shell_word(backend).text);
+	else if (strcmp(backend, TDBSAM) != 0 &&
+		 strncmp(backend, TDBSAM ":/", strlen(TDBSAM ":/")) != 0)
 		setup_refuse(s,
-			     "[%s] has no fixed name and path; take it out of smb.conf, and add it "
-			     "later with net conf",
-			     name);
-	else
-		s->share[s->n_shares++] =
-		    (struct setup_share){ text_copy(name), text_copy(path), section };
+			     "--take-over needs \"passdb backend = tdbsam\", and this server has "
+			     "%.*s" BY_HAND,
+			     (int)strcspn(backend, ":"), backend);
+	return s->refusals.n == n_before;
 }
 
-static bool is_single_server(const struct setup *s, const char *log)
+static bool is_utf8(const char *text)
 {
-	return !smb_conf_bool(&s->old, 0, "clustering", false) &&
-	       (strcmp(smb_conf_text(&s->old, 0, "passdb backend", TDBSAM), TDBSAM) == 0 ||
-		takeover_passdb(s) != NULL) &&
-	       smb_conf_text(&s->old, 0, "realm", "")[0] == '\0' &&
-	       strstr(log, "\nServer role: ROLE_STANDALONE\n") != NULL;
+	uint32_t character;
+
+	for (size_t len = strlen(text), i = 0, n; i < len; i += n)
+		if ((n = utf8_character((const uint8_t *)text + i, len - i, &character)) == 0)
+			return false;
+	return true;
+}
+
+/* The registry converts each text, and Samba reports a failure as a lack of memory (smbconf_reg_set_value()) */
+static bool encoding_check(struct setup *s, const char *path)
+{
+	const struct shell_word file = shell_path(path);
+	const char *charset = smb_conf_text(&s->old, 0, "unix charset", NULL);
+
+	for (size_t i = 0; i < s->old.n_sections; i++) {
+		const struct smb_section *section = &s->old.sections[i];
+		const char *what = is_utf8(section->name) ? NULL : "name";
+
+		for (size_t k = 0; what == NULL && k < section->n; k++)
+			if (!is_utf8(section->settings[k].value))
+				what = section->settings[k].name;
+		if (what == NULL || (i > 0 && samba_section_obstacle(&s->old, i) != NULL))
+			continue;
+		if (charset != NULL && !name_equal(charset, "UTF-8") &&
+		    !name_equal(charset, "UTF8"))
+			setup_refuse(s,
+				     "the %s of [%s] is in %s, which the registry cannot hold; "
+				     "write it in ASCII",
+				     what, section->name, charset);
+		else
+			setup_refuse(s,
+				     "the %s of [%s] is not in UTF-8; convert smb.conf and the "
+				     "files that it "
+				     "includes. From Latin-1: cp %s %s.latin1 && iconv -f latin1 "
+				     "-t utf-8 %s.latin1 >%s",
+				     what, section->name, file.text, file.text, file.text,
+				     file.text);
+		return false;
+	}
+	return true;
+}
+
+static bool has_homes(const struct setup *s)
+{
+	for (size_t i = 0; i < s->n_shares; i++)
+		if (name_equal(s->share[i].name, "homes"))
+			return true;
+	return false;
 }
 
 static void obstacle_refuse(const struct samba_obstacle *o, void *arg)
 {
 	struct setup *s = arg;
 
+	if (name_equal(o->section, "homes") && !has_homes(s))
+		return;
 	setup_refuse(s, "[%s] has \"%s = %.200s\", which %s; %s", o->section, o->name, o->value,
 		     o->why, o->fix);
 }
@@ -167,17 +209,17 @@ static void usershares_find(struct setup *s, const struct smb_conf *all)
 		(void)closedir(directory);
 }
 
-static void server_take(struct setup *s, const char *path, const struct samba_config *all)
+static void server_take(struct setup *s, const char *path)
 {
-	const size_t n_given = s->n_shares;
+	const char *named = s->t->option[TOOL_OPTION_old_server];
+	bool is_usable;
 
-	if (!is_single_server(s, all->log)) {
-		setup_refuse(s,
-			     "--take-over needs a standalone server with passdb backend = tdbsam; "
-			     "see \"An existing server\" in install.md");
-		return;
-	}
-	if (n_given + s->old.n_sections - 1 > SETUP_MOST) {
+	if (named != NULL && cib_node_named(s->cib, named) != cib_node_named(s->cib, s->node))
+		setup_refuse(
+		    s,
+		    "--old-server %s: setup reads the old server's files, so run it on that node",
+		    named);
+	if (s->n_shares + s->old.n_sections - 1 > SETUP_MOST) {
 		setup_refuse(
 		    s,
 		    "%s has %zu shares, and setup takes at most %d; take some out, and add "
@@ -185,35 +227,31 @@ static void server_take(struct setup *s, const char *path, const struct samba_co
 		    path, s->old.n_sections - 1, SETUP_MOST);
 		return;
 	}
-	obstacles_refuse(s, all);
-	for (size_t i = 1; i < s->old.n_sections; i++)
-		share_take(s, i, n_given);
-	usershares_find(s, &all->conf);
-	if (s->n_shares == 0 && s->refusals.n == 0)
-		setup_refuse(s, "%s has no share; add --share", path);
+	is_usable = is_single_server(s);
+	is_usable &= encoding_check(s, path);
+	takeover_shares_read(s);
+	s->is_old_conf_usable = is_usable && s->n_shares > 0;
+	obstacles_refuse(s, &s->old_all);
+	usershares_find(s, &s->old_all.conf);
 	texts_add(&s->plan, "copy the users, groups, share permissions and SID of %s", s->node);
-	texts_add(
-	    &s->notes,
-	    "All nodes need the same Unix users and groups, and the files that settings name.");
+	texts_add(&s->notes, "All nodes need the other files and programs that settings name.");
 }
 
 void takeover_read(struct setup *s)
 {
 	const char *path = local_old_conf();
-	struct samba_config old, all = { .log = NULL };
+	struct samba_config old;
 
 	if (samba_load(&old, path, SAMBA_CHANGED, command_query_ms()) &&
-	    samba_load(&all, path, SAMBA_ALL, command_query_ms())) {
+	    samba_load(&s->old_all, path, SAMBA_ALL, command_query_ms())) {
 		s->old = old.conf;
 		s->old_index = samba_index_make(&s->old);
-		s->old_log = text_copy(all.log);
 		old.conf = (struct smb_conf){ .text = NULL };
-		server_take(s, path, &all);
+		server_take(s, path);
 	} else {
 		setup_refuse(s,
-			     "testparm cannot read %s on %s, so there is nothing to take over: %s",
-			     path, s->node, old.failure != NULL ? old.failure : all.failure);
+			     "testparm cannot read %s on %s: %s; correct that line, or delete it",
+			     path, s->node, old.failure != NULL ? old.failure : s->old_all.failure);
 	}
-	samba_config_free(&all);
 	samba_config_free(&old);
 }

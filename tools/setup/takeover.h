@@ -4,8 +4,7 @@
 #define COTDB_SETUP_TAKEOVER_H
 
 #include "setup.h"
-
-struct layout_pairs;
+#include "tools/smb_conf/compare.h"
 
 /* ---- takeover.c ---- */
 
@@ -17,26 +16,38 @@ void takeover_settings(const struct setup *s, size_t section, struct layout_pair
 char *takeover_with_fileid(const char *modules);
 /* Whether the setting is about one machine, or about how the configuration is read */
 bool takeover_leaves_out(const char *name);
-/* The file with the old server's users, if "passdb backend" names one; otherwise NULL. Lent by s->old. */
-const char *takeover_passdb(const struct setup *s);
+
+/* ---- takeover_shares.c ---- */
+
+/* Adds the old server's shares to s->share, or says in the plan why not */
+void takeover_shares_read(struct setup *s);
+/* Whether a share has a directory for each client, and some of them are on a local filesystem */
+bool takeover_is_local_per_user(struct setup *s, size_t section);
+
+/* ---- takeover_machine.c: what the old server had on its own machine ---- */
+
+#define NONLOCAL_SETTING "cotdb:nonlocal bind" /* for smbd's agent */
+
+/* Decides about the username map and the interfaces; it needs s->storage and the addresses */
+void takeover_machine_plan(struct setup *s);
+/* Sets what follows from that in [global] */
+void takeover_machine_settings(const struct setup *s, struct layout_pairs *pairs);
+/* The text of the old server's username map; the caller's to free(). NULL: it has none. */
+char *takeover_map_text(const struct setup *s);
+int takeover_map_copy(struct setup *s);
 
 /* ---- takeover_proof.c; both do nothing without --take-over ---- */
 
 /* Compares what a scratch registry makes of [global] and all of s->share with the old server. A difference that a
  * cluster needs is added to the plan; any other is a refusal. It needs s->storage. */
 void takeover_prove(struct setup *s, const struct smb_conf *cluster);
+/* Whether that difference from an old server is one that makes a cluster */
+bool takeover_is_cluster_change(const struct samba_difference *d);
 /* The same comparison for the cluster's registry, before smbd is released. Returns 0, or the exit code */
 int takeover_prove_live(struct setup *s);
 
-/* ---- takeover_groups.c ---- */
-
-/* Compares the groups that restrict a share with those of the other servers */
-void takeover_groups_compare(struct setup *s);
-
 /* ---- takeover_users.c; all need cotdb ---- */
 
-/* The SID of the server with that smb.conf; NULL: it has none. The caller frees the result. */
-char *takeover_sid(const char *conf);
 void takeover_users_check(struct setup *s);
 /* Copies the users, with the groups, the SID and the permissions of all shares */
 int takeover_users(struct setup *s);

@@ -15,7 +15,7 @@
 #include "tools/smb_conf/compare.h"
 #include "tools/smb_conf/load.h"
 
-#define MOST_REFUSALS 20		      /* for differences */
+#define MOST_REFUSALS 20 /* for differences */
 
 /* ---- differences ---- */
 
@@ -39,7 +39,8 @@ static bool adds_veto(const struct samba_difference *d, const char *name)
 
 static bool hides_lock(const struct samba_difference *d)
 {
-	return adds_veto(d, RECLOCK_DIRECTORY) || adds_veto(d, SETUP_OLD_LOCK);
+	return adds_veto(d, RECLOCK_DIRECTORY) || adds_veto(d, SETUP_OLD_LOCK) ||
+	       adds_veto(d, SETUP_OLD_LOCK "/" RECLOCK_DIRECTORY);
 }
 
 static bool is_new(const struct samba_difference *d)
@@ -72,10 +73,26 @@ static const struct {
 	{ "getwd cache", is_off, "is turned off" },
 	{ MULTICHANNEL, is_off, "is turned off" },
 	{ SHARE_ROOT_SETTING, is_root_only, "is set" },
-	{ "veto files", hides_lock, "hides the recovery lock" },
+	{ "veto files", hides_lock, "hides cotdb's own files" },
 	{ "usershare max shares", is_zero, "becomes 0" },
 };
 #define N_CHANGES (sizeof(cluster_changes) / sizeof(cluster_changes[0]))
+
+/* The row of cluster_changes for that difference; N_CHANGES: none */
+static size_t change_find(const struct samba_difference *d)
+{
+	size_t i = 0;
+
+	while (i < N_CHANGES && !(smb_name_equal(d->name, cluster_changes[i].name) &&
+				  cluster_changes[i].is_expected(d)))
+		i++;
+	return i;
+}
+
+bool takeover_is_cluster_change(const struct samba_difference *d)
+{
+	return change_find(d) < N_CHANGES;
+}
 
 struct proof {
 	struct setup *s;
@@ -109,17 +126,17 @@ static bool difference_accept(struct proof *p, const struct samba_difference *d)
 		return !is_taken(p->s, d->section_before);
 	if (strcmp(d->name, "passdb backend") == 0)
 		return strcmp(d->after, "tdbsam") == 0;
-	if (takeover_leaves_out(d->name) ||
+	if (strcmp(d->name, "bind interfaces only") == 0)
+		return p->s->interfaces == NULL;
+	if (strcmp(d->name, "username map") == 0)
+		return text_is(d->after, p->s->map_copy);
+	if (takeover_leaves_out(d->name) || strcmp(d->name, SMB_SID_SETTING) == 0 ||
+	    strcmp(d->name, NONLOCAL_SETTING) == 0 ||
 	    continuous_explains(p->s, d->section, d->name, d->after))
 		return true;
-	for (size_t i = 0; i < N_CHANGES; i++) {
-		if (!smb_name_equal(d->name, cluster_changes[i].name) ||
-		    !cluster_changes[i].is_expected(d))
-			continue;
-		texts_add(&p->changed[i], "[%s]", d->section);
-		return true;
-	}
-	return false;
+	if (takeover_is_cluster_change(d))
+		texts_add(&p->changed[change_find(d)], "[%s]", d->section);
+	return takeover_is_cluster_change(d);
 }
 
 static void difference_judge(const struct samba_difference *d, void *arg)
@@ -143,7 +160,7 @@ static void difference_judge(const struct samba_difference *d, void *arg)
 	else
 		setup_refuse(p->s,
 			     "\"%s\" of [%s] is %s, but would be %s in the registry; change it in "
-			     "smb.conf",
+			     "smb.conf, or delete it",
 			     d->name, d->section, before, after);
 	free(before);
 	free(after);
@@ -168,29 +185,6 @@ static void configs_compare(struct setup *s, const struct smb_conf *old,
 	}
 }
 
-/* ---- the files that settings name ---- */
-
-/* A node without the file maps nobody, so a user who is mapped to a lesser one would keep all rights */
-static void map_check(struct setup *s, const struct smb_conf *old, const char *name)
-{
-	const char *file = smb_conf_text(old, 0, name, ""), *shared = s->storage.mount_point;
-
-	file += strspn(file, "\"");
-	if (file[0] != '\0' && shared != NULL &&
-	    (strncmp(file, shared, strlen(shared)) != 0 || file[strlen(shared)] != '/'))
-		setup_refuse(
-		    s,
-		    "\"%s\" names a file that only %s has; move it to %s, where no user can "
-		    "change it, and correct smb.conf",
-		    name, s->node, shared);
-}
-
-static void files_check(struct setup *s, const struct smb_conf *old)
-{
-	map_check(s, old, "username map");
-	map_check(s, old, "username map script");
-}
-
 /* ---- the proofs ---- */
 
 static void left_out_plan(struct setup *s, const struct smb_conf *old)
@@ -203,10 +197,13 @@ static void left_out_plan(struct setup *s, const struct smb_conf *old)
 			  s->name, name);
 	for (const struct smb_setting *at = global->settings; at < global->settings + global->n;
 	     at++)
-		if (takeover_leaves_out(at->name) && strcmp(at->name, "netbios name") != 0)
-			texts_add(&s->plan,
-				  "\"%s = %s\" is not taken over: it is about one machine",
-				  at->name, at->value);
+		if (takeover_leaves_out(at->name) && strcmp(at->name, "netbios name") != 0 &&
+		    (s->interfaces == NULL || strstr(at->name, "interfaces") == NULL))
+			texts_add(&s->plan, "\"%s = %s\" is not taken over: %s", at->name,
+				  at->value,
+				  strcmp(at->name, "bind interfaces only") == 0
+				      ? "without \"interfaces\" it keeps no network out"
+				      : "it is about one machine");
 }
 
 /* Whether *old is loaded, and has the sections of s->old. It is the caller's until samba_config_free(). */
@@ -223,14 +220,8 @@ static bool old_load(struct setup *s, struct samba_config *old)
 
 void takeover_prove(struct setup *s, const struct smb_conf *cluster)
 {
-	struct samba_config old;
-
-	if (old_load(s, &old)) {
-		files_check(s, &old.conf);
-		left_out_plan(s, &old.conf);
-		configs_compare(s, &old.conf, cluster, false);
-	}
-	samba_config_free(&old);
+	left_out_plan(s, &s->old_all.conf);
+	configs_compare(s, &s->old_all.conf, cluster, false);
 }
 
 static void live_compare(struct setup *s, const struct smb_conf *old)

@@ -9,24 +9,17 @@
 #include <tdb.h>
 #include "lib/cotdb.h"
 
-#define PASSDB		 "passdb.tdb"
-#define PASSDB_DIRECTORY "private dir"
-#define SHARE_INFO	 "share_info.tdb"
-#define STATE_DIRECTORY	 "state directory"
-#define SHARE_KEY	 "SECDESC/" /* then the share's name, and a NUL (lib/sharesec.c) */
+#define PASSDB	   "passdb.tdb"
+#define SHARE_INFO "share_info.tdb"
+#define SHARE_KEY  "SECDESC/" /* then the share's name, and a NUL (lib/sharesec.c) */
 
 /* The users come last: a cluster that has them has all the rest */
-static const struct {
-	const char *name, *directory; /* the setting that says where it is */
-} databases[] = {
-	{ "group_mapping.tdb", STATE_DIRECTORY },
-	{ "account_policy.tdb", STATE_DIRECTORY },
-	{ PASSDB, PASSDB_DIRECTORY },
-};
+static const char *const databases[] = { "group_mapping.tdb", "account_policy.tdb", PASSDB };
 
 struct copy {
 	struct cotdb_transaction *transaction;
-	const struct setup *only_new; /* only the permissions of the shares that it adds are copied; NULL: all records */
+	const struct setup *
+	    only_new; /* only the permissions of the shares that it adds are copied; NULL: all records */
 	int error;
 };
 
@@ -124,20 +117,6 @@ static int users_compare(struct setup *s, const char *path)
 	return error;
 }
 
-/* NULL: testparm has failed. The caller frees the result. */
-static char *database_path(const struct setup *s, const char *name, const char *setting)
-{
-	char *directory, *path;
-
-	if (strcmp(name, PASSDB) == 0 && takeover_passdb(s) != NULL)
-		return text_copy(takeover_passdb(s));
-	directory = command_output(
-	    WORDS("testparm", "--suppress-prompt", "--parameter-name", setting, local_old_conf()));
-	path = directory != NULL ? text_format("%s/%s", directory, name) : NULL;
-	free(directory);
-	return path;
-}
-
 struct permissions {
 	struct setup *s;
 	struct tdb_context *old;
@@ -167,15 +146,15 @@ static int permissions_compare(void *arg, const struct cotdb_record *r)
  * restrict it. */
 static void permissions_check(struct setup *s)
 {
-	char *path = database_path(s, SHARE_INFO, STATE_DIRECTORY);
-	struct permissions p = { s, path != NULL ? tdb_open(path, 0, TDB_DEFAULT, O_RDONLY, 0)
-						 : NULL };
-	int error = path == NULL ? -EINVAL : p.old == NULL && errno != ENOENT ? -errno : 0;
+	char *path = old_server_database(&s->old_all.conf, SHARE_INFO);
+	struct permissions p = { s, tdb_open(path, 0, TDB_DEFAULT, O_RDONLY, 0) };
+	int error = p.old == NULL && errno != ENOENT ? -errno : 0;
 	struct cotdb_db *db;
 	struct cotdb *h;
 
 	if (p.old != NULL) {
-		if ((error = cotdb_connect(&h, s->t->client_socket, (int)command_query_ms())) == 0) {
+		if ((error = cotdb_connect(&h, s->t->client_socket, (int)command_query_ms())) ==
+		    0) {
 			if ((error = cotdb_attach(h, SHARE_INFO, COTDB_DB_PERSISTENT, &db)) == 0)
 				error = cotdb_each(db, permissions_compare, &p);
 			cotdb_close(h);
@@ -197,8 +176,8 @@ void takeover_users_check(struct setup *s)
 
 	if (!s->is_takeover)
 		return;
-	path = database_path(s, PASSDB, PASSDB_DIRECTORY);
-	error = path != NULL ? users_compare(s, path) : -EINVAL;
+	path = old_server_database(&s->old_all.conf, PASSDB);
+	error = users_compare(s, path);
 	if (error == -EEXIST)
 		setup_refuse(s,
 			     "the cluster has users from an earlier setup, which differ from the "
@@ -212,7 +191,8 @@ void takeover_users_check(struct setup *s)
 }
 
 /* Returns 0 or -errno */
-static int database_copy(struct cotdb *h, const char *name, const char *path, const struct setup *only_new)
+static int database_copy(struct cotdb *h, const char *name, const char *path,
+			 const struct setup *only_new)
 {
 	struct tdb_context *from = tdb_open(path, 0, TDB_DEFAULT, O_RDONLY, 0);
 	struct copy c = { .only_new = only_new };
@@ -232,7 +212,7 @@ static int database_copy(struct cotdb *h, const char *name, const char *path, co
 	return error;
 }
 
-static int database_take(struct setup *s, const char *name, const char *setting)
+static int database_take(struct setup *s, const char *name)
 {
 	struct cotdb *h;
 	int code = 0, error = cotdb_connect(&h, s->t->client_socket, (int)command_query_ms());
@@ -240,11 +220,11 @@ static int database_take(struct setup *s, const char *name, const char *setting)
 
 	if (error != 0)
 		return tool_fail_errno(s->t, error, s->t->client_socket);
-	path = database_path(s, name, setting);
-	error = path != NULL ? database_copy(h, name, path, s->stage == SETUP_DONE ? s : NULL) : -EINVAL;
+	path = old_server_database(&s->old_all.conf, name);
+	error = database_copy(h, name, path, s->stage == SETUP_DONE ? s : NULL);
 	if (error != 0)
-		code = tool_fail(s->t, TOOL_EXIT_FAILED, "cannot copy %s: %s",
-				 path != NULL ? path : name, strerror(-error));
+		code =
+		    tool_fail(s->t, TOOL_EXIT_FAILED, "cannot copy %s: %s", path, strerror(-error));
 	free(path);
 	cotdb_close(h);
 	return code;
@@ -252,23 +232,13 @@ static int database_take(struct setup *s, const char *name, const char *setting)
 
 int takeover_share_permissions(struct setup *s)
 {
-	return s->is_takeover ? database_take(s, SHARE_INFO, STATE_DIRECTORY) : 0;
-}
-
-char *takeover_sid(const char *conf)
-{
-	char *answer = command_output(WORDS("net", "getlocalsid", "--configfile", conf));
-	const char *begin = answer != NULL ? strstr(answer, "S-1-5-21-") : NULL;
-	char *sid = begin != NULL ? text_copy(begin) : NULL;
-
-	free(answer);
-	return sid;
+	return s->is_takeover ? database_take(s, SHARE_INFO) : 0;
 }
 
 /* Users and groups are stored by their RIDs, so they keep their SIDs only if the server does */
 static int sid_take(struct setup *s)
 {
-	char *sid = takeover_sid(local_old_conf());
+	char *sid = sid_of(local_old_conf());
 	int code = sid != NULL ? command_change(s, WORDS("net", "setlocalsid", sid), NULL)
 			       : tool_fail(s->t, TOOL_EXIT_FAILED,
 					   "the old server has no SID; see net getlocalsid -s %s",
@@ -288,7 +258,7 @@ int takeover_users(struct setup *s)
 		return code;
 	code = sid_take(s);
 	for (size_t i = 0; code == 0 && i < sizeof(databases) / sizeof(databases[0]); i++)
-		code = database_take(s, databases[i].name, databases[i].directory);
+		code = database_take(s, databases[i]);
 	if (code == 0)
 		report_step(s, "the users are copied");
 	return code;

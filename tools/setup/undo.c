@@ -126,7 +126,7 @@ void undo_plan(struct setup *s)
 	if (!s->is_local)
 		unfinished_find(s);
 	if (is_prepared)
-		texts_add(&s->plan, "%s: restore smb.conf", s->node);
+		undo_server_plan(s);
 	if (s->is_local || !is_prepared || s->refusals.n > 0)
 		return;
 	for (size_t i = 0; i < s->cib->n_nodes; i++) {

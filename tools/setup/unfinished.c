@@ -11,7 +11,7 @@
 
 #define PROPERTY      "cotdb-setup-unfinished"
 #define SET	      "cotdb-setup"
-#define SET_PATH "/cib/configuration/crm_config/cluster_property_set[@id='" SET "']"
+#define SET_PATH      "/cib/configuration/crm_config/cluster_property_set[@id='" SET "']"
 #define COMMAND_BYTES 400
 
 static const char *command_noted(const struct setup *s)

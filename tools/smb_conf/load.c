@@ -257,9 +257,10 @@ bool samba_load_text(struct samba_config *c, const char *text, bool has_daemon,
 static char *scratch_import(struct samba_config *c, const char *directory, const char *text,
 			    unsigned int timeout_ms)
 {
-	char *conf = text_format(GLOBAL "state directory = %s\nlock directory = %s\nprivate dir = %s\n"
-				  "cache directory = %s\ninclude = registry\n",
-			   directory, directory, directory, directory);
+	char *conf =
+	    text_format(GLOBAL "state directory = %s\nlock directory = %s\nprivate dir = %s\n"
+			       "cache directory = %s\ninclude = registry\n",
+			directory, directory, directory, directory);
 	char *path = scratch_write(c, directory, "smb.conf", conf);
 	char *import = scratch_write(c, directory, "import.conf", text);
 

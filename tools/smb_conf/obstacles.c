@@ -67,18 +67,15 @@ static void setting_check(const struct search *s, const char *section, const cha
 	if (strcmp(name, "config file") == 0 && value[0] != '\0') {
 		o.why = "can replace the whole configuration";
 		o.fix = "put the settings that count into smb.conf, and delete that line";
-	} else if (strcmp(name, "bind interfaces only") == 0 &&
-		   smb_conf_bool(s->conf, 0, name, false)) {
-		o.why = "does not work with addresses that move";
-		o.fix = "keep clients off other networks with \"hosts allow\" or a firewall";
 	} else if (strcmp(name, "vfs objects") == 0 &&
 		   (smb_list_has(value, "acl_tdb") || smb_list_has(value, "xattr_tdb") ||
 		    smb_list_has(value, "streams_depot"))) {
 		o.why = "stores ACLs, attributes or streams by file ids that change in a cluster";
-		o.fix = "move them to extended attributes first";
+		o.fix =
+		    "move them to extended attributes, and then take that module out of the list";
 	} else if (decides_access(name) && names_server(s, value)) {
 		o.why = "depends on the server's name or address";
-		o.fix = "write it without them";
+		o.fix = "write it without that name or variable";
 	} else if (name_equal(section, "IPC$") && strcmp(name, "available") != 0 &&
 		   strcmp(name, "path") != 0) {
 		/* smbd makes this share itself (lp_add_ipc()), so find_service() does not load it */
@@ -185,7 +182,21 @@ const char *samba_section_obstacle(const struct smb_conf *conf, size_t section)
 		return "it is for printing";
 	if (name_equal(name, "IPC$"))
 		return "smbd makes it itself";
-	if (!share_has_files(conf, section))
-		return "it is not available";
-	return name_equal(name, "homes") ? "home directories are on one machine" : NULL;
+	return share_has_files(conf, section) ? NULL : "it is not available";
+}
+
+const char *samba_own_share(const struct smb_conf *conf)
+{
+	for (size_t i = 1; i < conf->n_sections; i++)
+		if (samba_section_obstacle(conf, i) == NULL &&
+		    !name_equal(conf->sections[i].name, "homes"))
+			return conf->sections[i].name;
+	return NULL;
+}
+
+/* Without a list, smbd listens on every interface that can broadcast (load_interfaces()) */
+bool samba_binds_interfaces(const struct smb_conf *conf)
+{
+	return smb_conf_bool(conf, 0, "bind interfaces only", false) &&
+	       smb_conf_text(conf, 0, "interfaces", "")[0] != '\0';
 }

@@ -18,5 +18,10 @@ void samba_obstacles_find(const struct samba_config *server, const char *cluster
 			  void *arg);
 /* Why a cluster does not get that share at all; NULL: it does */
 const char *samba_section_obstacle(const struct smb_conf *conf, size_t section);
+/* The name of a share that an admin has made: distributions install a smb.conf with [homes], [printers] and [print$].
+ * Lent by conf; NULL: there is none. */
+const char *samba_own_share(const struct smb_conf *conf);
+/* Whether smbd listens only on the interfaces that the configuration lists */
+bool samba_binds_interfaces(const struct smb_conf *conf);
 
 #endif

@@ -18,6 +18,7 @@
 #include "address_book.h"
 
 #include <stdio.h>
+#include <string.h>
 #include "lib/utf8.h"
 
 struct book_node *book_node_find(const struct address_book *b, uint32_t pnn)
@@ -59,6 +60,9 @@ static void host_compare(const struct address_book *b, struct book_node *host, u
 
 	host->is_substitute = v.has_substitute;
 	host->avoidable = v.avoidable != NULL ? v.avoidable->impact : IMPACT_NONE;
+	/* Its users can work, but with rights that are not theirs */
+	if (v.avoidable != NULL && strcmp(v.avoidable->name, SERVING_ACCOUNTS) == 0)
+		host->avoidable = IMPACT_ALL;
 }
 
 struct hosts {
@@ -122,10 +126,14 @@ static void move_note(const struct address_book *b, struct book_address *a, uint
 
 /* How long a fault is tolerated. The grace period exceeds the spread with which nodes notice a stall, or its end. A
  * move also resets the clients that could go on working, so those are spared a second one for a while; but not for long
- * if nobody gets in. */
+ * if nobody gets in. A node with the wrong accounts is not to get an address at all. */
 static uint64_t fault_delay_ms(const struct address_book *b, const struct book_address *a,
 			       enum serving_impact impact, uint64_t delay_ms, uint64_t now_ms)
 {
+	const struct serving_test *accounts = serving_test_find(&b->own.tests, SERVING_ACCOUNTS);
+
+	if (!a->is_here && accounts != NULL && accounts->result == SERVING_FAILS)
+		return 0;
 	if (impact == IMPACT_ALL || delay_ms < SERVING_GRACE_MS)
 		delay_ms = SERVING_GRACE_MS;
 	if (impact != IMPACT_ALL && a->pnn == b->self && a->serving.moved_ms != 0 &&

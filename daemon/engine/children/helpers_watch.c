@@ -47,7 +47,9 @@ static void state_send(struct helper *h)
 	writer_text(&w, watch->config_path);
 	writer_u64(&w, watch->cib_version);
 	writer_u64(&w, database_version(e, "registry.tdb"));
-	writer_u64(&w, database_version(e, "secrets.tdb") + database_version(e, "passdb.tdb"));
+	writer_u64(&w, database_version(e, "secrets.tdb") + database_version(e, "passdb.tdb") +
+			   database_version(e, "group_mapping.tdb") +
+			   database_version(e, "share_info.tdb"));
 	addresses_write_mounts(e, &w);
 	writer_u64(&w, database_version(e, "secrets.tdb"));
 	writer_u8(&w, is_stalled(e, &status));

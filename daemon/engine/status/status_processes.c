@@ -143,16 +143,23 @@ static json *attached_json(struct clients *s, pid_t pid)
 json *status_samba_json(struct clients *s)
 {
 	json *to = json_object_new_object();
-	uint64_t connections = 0;
+	uint64_t connections = 0, first_ms = monotonic_ms();
 
 	for (size_t i = 0; i < s->slots; i++) {
 		const struct client *cl = client_at(s, i);
 
-		for (size_t k = 0; cl != NULL && k < cl->tcp_n; k++)
-			connections += client_tcp_at(cl, k)->dst.port < RPC_PORT_MIN;
+		for (size_t k = 0; cl != NULL && k < cl->tcp_n; k++) {
+			if (client_tcp_at(cl, k)->dst.port >= RPC_PORT_MIN)
+				continue;
+			connections++;
+			if (cl->since_ms < first_ms)
+				first_ms = cl->since_ms;
+		}
 	}
 	version_add(to, s->engine);
 	add_number(to, "connections", connections);
+	add_number(to, "oldest_connection_ms",
+		   connections > 0 ? ms_since(monotonic_ms(), first_ms) : 0);
 	json_object_object_add(to, "databases", attached_json(s, samba_find(s, "smbd")));
 	return to;
 }

@@ -54,7 +54,7 @@ SUBCOMMANDS = "|".join(re.escape(row[0]) for row in rows("tools/common/commands.
 # Programs with subcommands; any word with an option, unless it is English; programs that need neither
 COMMAND = re.compile(rf"""(?<![\w/.:-])(?:
       (?:crm|pcs)\ [a-z]+\ [a-z_]+ | cotdb\ (?:{SUBCOMMANDS}) | ctdb\ (?:unban|setvar)
-    | gluster\ volume\ \w+ | net\ ads\ \w+ | ip\ (?:link|address)\ \w+ | systemctl\ [a-z-]+
+    | gluster\ volume\ \w+ | net\ ads\ \w+ | net\ setlocalsid | ip\ (?:link|address)\ \w+ | systemctl\ [a-z-]+
     | (?!(?:add|and|or|with|without|use|raise|longer|reboot|rule|cotdbd)\ ) [a-z][\w-]+\ --?[A-Za-z0-9][\w-]*
     | crm_\w+ | corosync-(?:\w+tool|keygen) | testparm | findmnt | getent | klist | id(?=\ (?:USER|smbuser))
     )(?![\w-])""", re.X)

@@ -19,12 +19,15 @@ ELSEWHERE = {
                                            "check/mount-vanishes", "gluster volume set"),
     "samba/long-addresses": ("check/smbd-address",),
     "samba/long-packages": ("check/smbd-version",),
+    "samba/test_accounts.py": ("health/accounts-differ", "health/account-missing"),
     "samba/test_admission.py": ("health/connect-failed", "health/domain-unusable", "net ads join"),
     "samba/test_idmap.py": ("health/idmap-missing",),
+    "samba/test_mount_list.py": ("umount --lazy",),
+    "samba/test_rename.py": ("health/sid-changed", "net setlocalsid"),
     "samba/test_rolling_restart.py": ("health/share-limited", "verify/share-limited"),
     "samba/test_setup.py": ("check/no-resource",),
     "samba/test_takeover.py": ("check/share-widened", "check/write-list-unused", "check/registry-copy",
-                               "check/restriction-lost"),
+                               "check/restriction-lost", "health/home-local", "usermod --home"),
     "samba/test_streams.py": ("health/stream-ids-differ", "check/stream-ids-differ"),
     "samba/test_verify_domain.py": ("verify/name-unresolved", "net ads dns"),
     "samba/test-migrate": ("cotdb migrate",)}
@@ -61,6 +64,10 @@ def excuses():
     return {*CANNOT_RUN, *IN_WORDS, *(one for tried in ELSEWHERE.values() for one in tried)}
 
 
+def tried_with(name):
+    return {one for tried in ELSEWHERE.values() if name in tried for one in tried}
+
+
 def printed_commands():
     return set().union(*map(fix_texts.commands, [*fix_texts.fixes().values(), *fix_texts.other_texts()]))
 
@@ -79,7 +86,7 @@ def test_each_problem_has_its_own_command_tried():
     for name, command in fix_texts.PROBLEM_COMMANDS.items():
         typed = {one for kind, case in CASES if kind == "health" and name in case.names for one in case.commands}
         assert bool(fix_texts.commands(command)) == bool(command), f"fix_texts.COMMAND does not know {command}"
-        assert fix_texts.commands(command) <= typed | set(CANNOT_RUN), name
+        assert fix_texts.commands(command) <= typed | set(CANNOT_RUN) | tried_with("health/" + name), name
 
 
 def test_lists_are_current():

@@ -60,7 +60,7 @@ MINOR_CONF = f"\n[minor]\npath = {MINOR.path}\nread only = no\n"
 
 
 def with_mount_lists(smb_conf: str) -> str:
-    """As `cotdb setup` writes it: fileid looks only at each share's own mount"""
+    """As doc/filesystems.md lets an admin choose: fileid looks only at each share's own mount"""
     return re.sub(r"^path = (/\w+)", r"fileid:mntdir allow = \1\n\g<0>", smb_conf, flags=re.M) \
         .replace("[global]\n", "[global]\ngetwd cache = no\n", 1)
 

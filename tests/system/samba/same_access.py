@@ -1,8 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""same_access.py SEED...: runs in a node that is ready for `cotdb setup`, and prints a line of JSON for each seed.
+"""same_access.py STEP SEED: runs in a node that is ready for `cotdb setup`, and prints JSON.
 
-An smbd serves the generated configuration, and each user tries each share. `cotdb setup --take-over --dry-run` then
-converts and proves it. The sections of its plan go into a registry, a second smbd serves that, and all try again.
+  trial    An smbd serves the generated configuration, and each user tries each share. `cotdb setup --take-over
+           --dry-run` then converts and proves it. The sections of its plan go into a registry, a second smbd serves
+           that, and all try again.
+  write    writes the old server
+  alone    each user's answers from an smbd that serves this node's smb.conf
+  serving  ... and from the smbd that runs here already
 """
 import contextlib
 import json
@@ -21,11 +25,12 @@ from samba import NTSTATUSError, credentials
 from samba.dcerpc import security
 from samba.samba3 import libsmb_samba_internal as libsmb, param
 
-from smb_confs import DIRECTORIES, INCLUDES, USERS, Generator
+from smb_confs import ACCOUNTS, DIRECTORIES, EACH, HOMES, INCLUDES, USERS, Generator, Server
 
 TAKE_OVER = "cotdb setup --take-over --name FILES --address 10.77.0.201 --dry-run --json".split()
 CLUSTER = "/run/cluster"       # the second smbd's configuration and registry
 CLIENTS = *USERS, "stranger", ""
+OWN = {f"{parent}/{user}": user for parent in (HOMES, EACH) for user in USERS}
 Answers = dict[str, str]
 
 
@@ -34,20 +39,35 @@ def run(*words: str, text: str = "") -> None:
 
 
 def node_prepare() -> None:
-    run("groupadd", "staff", "--force")
-    for user in USERS:
-        run("useradd", "--no-create-home", "--user-group", *["--groups", "staff"] * (user != "carol"), user)
-        run("smbpasswd", "-s", "-a", user, text="secret\nsecret\n")
-    for directory in *DIRECTORIES, INCLUDES, CLUSTER, "/run/samba":
+    run("sh", "-ec", "groupdel staff; " + ACCOUNTS)
+    for directory in *DIRECTORIES, *OWN, INCLUDES, CLUSTER, "/run/samba":
         os.makedirs(directory, exist_ok=True)
     for directory, mode in zip(DIRECTORIES, (0o777, 0o777, 0o770, 0o755)):
         shutil.chown(directory, "root", "staff")
         os.chmod(directory, mode)
+    for directory, user in OWN.items():
+        shutil.chown(directory, user, user)
+        os.chmod(directory, 0o750)
     pathlib.Path(CLUSTER, "smb.conf").write_text(f"[global]\nstate directory = {CLUSTER}\ninclude = registry\n")
 
 
+def server_write(seed: int) -> Server:
+    if not os.path.exists(CLUSTER):
+        node_prepare()
+    server = Generator(seed).server()
+    for path, text in server.files.items():
+        pathlib.Path(path).write_text(text)
+    if not os.path.exists("/var/lib/samba/private/passdb.tdb"):
+        for user in USERS:
+            run("smbpasswd", "-c", "/dev/null", "-s", "-a", user, text="secret\nsecret\n")
+    if server.registry:
+        pathlib.Path(CLUSTER, "import").write_text(server.registry)
+        run("net", "-s", "/dev/null", "conf", "import", CLUSTER + "/import")
+    return server
+
+
 def files_reset() -> None:
-    for directory in DIRECTORIES:
+    for directory in *DIRECTORIES, *OWN:
         for name in os.listdir(directory):
             os.unlink(f"{directory}/{name}")
         for name, mode in ("text", 0o666), ("secret", 0o600), ("victim", 0o666):
@@ -110,17 +130,21 @@ def share_try(settings: object, user: str, share: str) -> Answers:
             "write": outcome(lambda: tree.close(tree.create("text", DesiredAccess=security.SEC_FILE_WRITE_DATA))),
             "create": outcome(lambda: tree.savefile("new", b"new")),
             "delete": outcome(lambda: tree.unlink("victim")),
-            "files": str([(path.name, path.owner(), path.group(), oct(path.stat().st_mode))
-                          for directory in DIRECTORIES for path in sorted(pathlib.Path(directory).iterdir())
+            "files": str([(str(path), path.stat().st_uid, path.stat().st_gid, oct(path.stat().st_mode))
+                          for directory in (*DIRECTORIES, *OWN) for path in sorted(pathlib.Path(directory).iterdir())
                           if path.name == "new" or path.name == "victim"])}
 
 
-def answers(settings: object, path: str, shares: list[str]) -> Answers:
+def answers(shares: list[str]) -> Answers:
+    settings = param.get_context()
+    settings.load("/dev/null")
+    return {f"[{share}] {user or 'guest'}: {action}": answer for share in shares for user in CLIENTS
+            for action, answer in share_try(settings, user, share).items()}
+
+
+def answers_alone(path: str, shares: list[str]) -> Answers:
     with smbd(path) as has_started:
-        if not has_started:
-            return {"smbd": "does not start"}
-        return {f"[{share}] {user or 'guest'}: {action}": answer for share in shares for user in CLIENTS
-                for action, answer in share_try(settings, user, share).items()}
+        return answers(shares) if has_started else {"smbd": "does not start"}
 
 
 def plan_import(plan: list[str]) -> None:
@@ -129,38 +153,30 @@ def plan_import(plan: list[str]) -> None:
     pathlib.Path(CLUSTER, "registry.tdb").unlink(missing_ok=True)
     pathlib.Path(CLUSTER, "import").write_text("".join(sections))
     run("net", "-s", CLUSTER + "/smb.conf", "conf", "import", CLUSTER + "/import")
+    for source, copy in re.findall(r"copy the username map (\S+) to (\S+),", "\n".join(plan)):
+        os.makedirs(os.path.dirname(copy), 0o700, exist_ok=True)
+        shutil.copy(source, copy)
+    pathlib.Path("/proc/sys/net/ipv4/ip_nonlocal_bind").write_text(str(int("ip_nonlocal_bind" in str(plan))))
 
 
-def seed_try(settings: object, seed: int) -> dict:
-    server = Generator(seed).server()
-    for path, text in server.files.items():
-        pathlib.Path(path).write_text(text)
-    if server.registry:
-        pathlib.Path(CLUSTER, "import").write_text(server.registry)
-        run("net", "-s", "/dev/null", "conf", "import", CLUSTER + "/import")
+def trial(seed: int) -> dict:
+    server = server_write(seed)
     report = json.loads(subprocess.run(TAKE_OVER, stdout=subprocess.PIPE, timeout=200).stdout)
     if "error" in report:
-        problems = report.get("problems", [report["error"]["text"]])
-        return {"seed": seed, "refused": problems,
-                "is_named": all(any(word in problem for word in server.obstacles) for problem in problems)}
+        return {"refused": report.get("problems", [report["error"]["text"]])}
+    before = answers_alone("/etc/samba/smb.conf", server.shares)
     plan_import(report["plan"])
-    before = answers(settings, "/etc/samba/smb.conf", server.shares)
-    assert "smbd" not in before, f"seed {seed}: the old server does not start"
-    after = answers(settings, CLUSTER + "/smb.conf", server.shares)
-    return {"seed": seed, "granted": sum(answer.startswith("ok") for answer in before.values()),
-            "denied": sum(not answer.startswith(("ok", "[")) for answer in before.values()),
-            "differences": [f"{key}: {before.get(key)} -> {after.get(key)}" for key in {**before, **after}
-                            if before.get(key) != after.get(key)]}
+    return {"before": before, "after": answers_alone(CLUSTER + "/smb.conf", server.shares)}
 
 
-def main(seeds: list[str]) -> None:
-    if not os.path.exists(CLUSTER):
-        node_prepare()
-    settings = param.get_context()
-    settings.load("/dev/null")
-    for seed in seeds:
-        print(json.dumps(seed_try(settings, int(seed))), flush=True)
+def step_take(step: str, seed: int) -> object:
+    if step == "trial":
+        return trial(seed)
+    if step == "write":
+        return server_write(seed).shares
+    shares = Generator(seed).server().shares
+    return answers_alone("/etc/samba/smb.conf", shares) if step == "alone" else answers(shares)
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    print(json.dumps(step_take(sys.argv[1], int(sys.argv[2]))))

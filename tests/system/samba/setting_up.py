@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """setting_up.py: a Pacemaker cluster as an admin has it before `cotdb setup`, and what the tests of setup expect."""
+import contextlib
 import json
 import re
 import shlex
@@ -9,6 +10,7 @@ import filesystem
 import smbd
 
 OPTIONS = "--bare", "--install", "--samba", "--token", "3000"
+TAKE_OVER = "cotdb setup --name FILES --address 10.77.0.201-202 --take-over"
 SETUP = "cotdb setup --name files --share projects=/clusterfs/projects --address 10.77.0.201-202/24"
 DISTRIBUTION_CONF = "[global]\nworkgroup = WORKGROUP\n[homes]\nread only = yes\n[print$]\npath = /var/lib/samba\n"
 SPY = """#!/bin/sh
@@ -17,7 +19,7 @@ PATH=${PATH#*:} "$name" "$@"
 code=$?
 case "$name $*" in
 cibadmin*--patch* | crm_attribute*--update* | crm_resource*--set-parameter* | mkdir*" -m "* | ssh*--yes* | \\
-"net conf setparm"* | "net conf import -- "* | "net ads join"*)
+"net conf setparm"* | "net ads join"*)
     echo "$name $*" >/run/change
     kill -9 $PPID ;;
 esac
@@ -80,6 +82,54 @@ def killed_after_one_change(c, command):
 
 def health_problems(c, k):
     return {one["name"]: one for one in json.loads(c.run(k, "cotdb health --json").stdout)["problems"]}
+
+
+def wait_problems(c, k, *names, seconds=40):
+    """Until health knows all, and has just these problems, which it returns by name"""
+    def poll_health():
+        report = json.loads(c.run(k, "cotdb health --json").stdout)
+        found = {one["name"]: one for one in report["problems"]}
+        print(report["status"], [(one["name"], one["detail"], one["users"]) for one in found.values()],
+              report["unknown"], flush=True)
+        return not report["unknown"] and set(found) == set(names) and [found]
+
+    return c.wait(f"health reports {names}", poll_health, seconds, 1)[0]
+
+
+def accounts_mend(c, texts):
+    """Types the commands with which setup mends Unix accounts. Returns how many of its texts have some."""
+    found = [match for text in texts if (match := re.search(r"Unix accounts differ: .*; run this on (\S+): (.*)", text))]
+    for match in found:
+        print(match[0])
+        c.sh(int(c.alias(match[1])[4:]), match[2])
+    return len(found)
+
+
+def write(c, text, path="/etc/samba/smb.conf", k=1):
+    c.sh(k, f"printf %s {shlex.quote(text)} >{path}")
+
+
+def password_set(c, *users, password="secret", k=1):
+    for user in users:
+        c.sh(k, f"printf '{password}\\n{password}\\n' | smbpasswd -s -a {user}")
+
+
+def undo(c, k=1):
+    """Also on the nodes that ssh does not reach"""
+    done = answer(c, k, "cotdb setup --undo --yes")
+    for name in done.get("by_hand", {}).get("nodes", []):
+        done["plan"] += answer(c, int(c.alias(name)[4:]), done["by_hand"]["command"] + " --yes")["plan"]
+    return done
+
+
+@contextlib.contextmanager
+def single_server(c, k=1):
+    """The node's own smbd, outside Pacemaker"""
+    c.sh(k, "mkdir -p /run/samba; smbd -D </dev/null >/dev/null 2>&1")
+    c.wait("smbd listens", lambda: c.sh(k, "ss -Htln sport = :445"), 30, 0.2)
+    yield
+    c.sh(k, "kill $(cat /run/samba/smbd.pid)")
+    c.wait("smbd has ended", lambda: c.run(k, "pidof smbd").returncode, 30, 0.2)
 
 
 def state(c):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The lists of mounts that `cotdb setup` writes for vfs_fileid: users work while another mount hangs, and health is
-critical where a list lets a lock pass. Each node's FUSE mount has a device number of its own."""
+"""vfs_fileid and the mounts of a node. With setup's settings, locks hold on any mount, and health names one that hangs.
+With an admin's list of mounts, users work beside that one, and health is critical where the list lets a lock pass. Each
+node's FUSE mount has a device number of its own."""
 import contextlib
 import json
 
@@ -48,10 +49,6 @@ def works(c, what, seconds=30):
     return c.run(2, command, 60).returncode == 0
 
 
-def plans_list(c):
-    return "[other]" in str(answer(c, 1, "cotdb setup --dry-run")["plan"])
-
-
 @contextlib.contextmanager
 def hung_mount(c):
     pid = c.sh(1, "mkdir -p /run/source /run/backup; "
@@ -64,32 +61,44 @@ def hung_mount(c):
         c.sh(1, "kill -KILL " + pid)
 
 
-@pytest.mark.long
-@pytest.mark.seconds(900)
-def test_lists(cluster):
+def set_up(cluster):
     begin(cluster, 2)
     c = Samba(2)
     prepare_by_hand(c)
     answer(c, 1, SETUP + " --yes")
     user_add(c)
+    return c
 
-    # A share that is added by hand keeps its locks, and its first list changes no id
+
+def test_a_new_mount_holds_its_locks(cluster):
+    c = set_up(cluster)
+    assert not answer(c, 1, "cotdb setup")["changed"] and "mntdir" not in c.sh(1, "net conf list")
+    mount(c, "nested", NESTED)
+    assert lock_holds(c, "projects", "nested\\file")
+    with hung_mount(c):
+        wait_critical(c, "share projects: smbd waits for /run/backup, which does not answer")
+        assert "umount --lazy" in c.run(2, "cotdb health").stdout and works(c, f"-L {c.address(1)}")
+        c.sh(1, "umount --lazy --no-canonicalize /run/backup")
+        wait_critical(c)
+
+    # setup does not change file ids under a running smbd, and health notices when an admin does
+    def algorithm_change():
+        c.sh(1, "net conf setparm projects fileid:algorithm fsid")
+        wait_critical(c, "share projects: its file ids were changed while clients were connected")
+
+    assert not lock_holds(c, "projects", meanwhile=algorithm_change)
+    wait_critical(c)
+
+
+@pytest.mark.long
+@pytest.mark.seconds(900)
+def test_lists(cluster):
+    c = set_up(cluster)
     mount(c, "other", OTHER)
-    c.sh(1, f"net conf addshare other '{OTHER}' writeable=y")
-    for k, obstacle, removal in (
-            (1, "net conf setparm other 'fileid:mntdir deny' /a", "net conf delparm other 'fileid:mntdir deny'"),
-            (1, "net conf setparm twin copy other", "net conf delshare twin"),
-            (2, f"mkdir /run/own '{OTHER}/own'; {FUSE},subtype=ceph /run/own '{OTHER}/own' </dev/null >/dev/null 2>&1",
-             f"umount --lazy '{OTHER}/own'")):
-        c.sh(k, obstacle)
-        c.wait(f"no list is planned after {obstacle}", lambda: not plans_list(c), 30, 1)
-        c.sh(k, removal)
-        c.wait("a list is planned", lambda: plans_list(c), 30, 1)
-    assert lock_holds(c, "other", meanwhile=lambda: answer(c, 1, "cotdb setup --yes"))
-    assert c.sh(1, f"net conf getparm other {LIST}") == f'"{OTHER}"\n'
-
-    c.sh(1, f"net conf setparm other {LIST} ''")
-    assert lock_holds(c, "other") and not answer(c, 1, "cotdb setup --dry-run")["changed"]
+    c.sh(1, f"net conf addshare other '{OTHER}' writeable=y; net conf setparm projects {LIST} /clusterfs")
+    done = answer(c, 1, "cotdb setup --yes")
+    assert not done["changed"] and done["kept"] == ["registry: [projects] fileid:mntdir allow = /clusterfs"]
+    assert lock_holds(c, "other")
     with hung_mount(c):
         assert works(c, f"//{c.address(1)}/projects -c ls") and works(c, f"-L {c.address(1)}")
         assert not works(c, f"//{c.address(1)}/other -c ls", 5)
@@ -112,10 +121,8 @@ def test_lists(cluster):
     assert not lock_holds(c, "projects", "nested\\file")
     problem, = wait_critical(c, f"share projects: {LIST} excludes {NESTED}")
     assert f"add {NESTED} to the {LIST} of projects" in problem["advice"]
-    done = answer(c, 1, "cotdb setup --dry-run")
-    assert not done["changed"] and "must not change while smbd runs" in done["kept"][0]
     c.sh(1, problem["command"] + " && crm_resource --wait", 120)
-    assert f"allow = /clusterfs {NESTED}" in c.run(1, "cotdb setup --yes", 200).stdout
+    c.sh(1, f"net conf setparm projects {LIST} '/clusterfs {NESTED}'")
     c.start_resource("c_smbd", wait=True)
     c.sh(1, "cotdb wait-serving", 200)
     assert lock_holds(c, "projects", "nested\\file")

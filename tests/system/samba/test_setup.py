@@ -5,17 +5,11 @@ import shlex
 import pytest
 
 from setting_up import DISTRIBUTION_CONF, SETUP, answer, begin, expect_no_finding, expect_serves, expect_verified, \
-    prepare_by_hand, refuses, smbclient, smbd, ssh_allow, state, user_add
+    prepare_by_hand, refuses, smbclient, smbd, ssh_allow, state, undo, user_add
 
 LISTENERS = "ss -Htln sport = :445"
 DEVICE = shlex.quote("//primitive[@class='stonith']")
 MODULES = "$(smbd -b | sed -n 's/^ *MODULESDIR: //p')/vfs"
-
-
-def undo(c):
-    done = answer(c, 1, "cotdb setup --undo --yes")
-    c.sh(2, done["by_hand"]["command"] + " --yes")
-    return done
 
 
 def stops_before_writing(c, command, text):
@@ -114,7 +108,7 @@ def test_interrupted_repeated_and_undone(cluster):
     c.sh(1, "net conf setparm projects comment mine")
     complete = state(c), c.sh(1, "net conf list")
     assert not answer(c, 1, odd)["changed"]
-    refuses(c, odd + " --name OTHER", "set up as FILES already")
+    refuses(c, odd + " --name OTHER", "set up as FILES already.*Rename the server")
     assert answer(c, 1, odd + " --address 10.77.0.203 --dry-run")["changed"]
     refuses(c, SETUP.replace("/projects", "/other"), "has the path /clusterfs/projects already")
     assert (state(c), c.sh(1, "net conf list")) == complete
@@ -201,7 +195,7 @@ def test_voter(cluster):
     assert not answer(c, 1, voter)["changed"] and not answer(c, 1, "cotdb setup")["changed"]
     c.sh(1, f"""cibadmin --delete --xpath '//rsc_location[rule/expression/@value="{c.name(2)}"]'
         crm_resource --wait""")
-    assert answer(c, 1, "cotdb setup --undo --yes")["by_hand"]["nodes"] == [c.name(2)]
+    assert undo(c)["by_hand"]["nodes"] == [c.name(2)]
     assert "cotdb" not in state(c)[0]
 
 
@@ -225,7 +219,8 @@ def test_active_and_passive(cluster):
     c.sh(1, f"crm_standby -N {c.name(active)} -v on")
     c.wait("the other node has the address", lambda: smbd.where(smbd.ADDRESSES[1]) == c.name(3 - active), 90, 0.5)
     assert smbclient(c, smbd.ADDRESSES[1], "ls hello").returncode == 0
-    answer(c, 3 - active, "cotdb setup --undo --yes")
+    c.online(active, wait=True)
+    undo(c, 3 - active)
     assert "cotdb" not in state(c)[0] and c.run(3 - active, "mountpoint /clusterfs").returncode == 0
 
 

@@ -66,7 +66,7 @@ def test_interrupted_after_each_step(cluster):
             refuses(c, "cotdb setup", "unfinished; continue it with: " + SETUP)
     assert [change.split()[0] for change in changes] == \
         ["crm_attribute", "ssh", "mkdir", "mkdir", "cibadmin",
-         *["net"] * (6 + ("getwd cache" in c.sh(1, "net conf list"))), "cibadmin"]
+         *["net"] * (6 + ("getwd cache" in c.sh(1, "net conf list"))), "crm_attribute", "cibadmin"]
     assert "setup-unfinished" not in health_problems(c, 1)
     user_add(c)
     expect_verified(c, options="--failover --yes")
@@ -151,8 +151,7 @@ def test_a_pair_with_a_second_filesystem(cluster):
         net conf delshare projects; net conf addshare a /run/second; net conf addshare b /clusterfs/projects
         {SETTLE}""")
     done = answer(c, 1, "cotdb setup --yes")
-    assert not done["kept"] and done["plan"] == ["registry: [a] fileid:mntdir allow = /run/second",
-                                                 "registry: [b] fileid:mntdir allow = /clusterfs"]
+    assert not done["kept"] and not done["plan"]
     expect_mended(c, "cibadmin --delete --xpath '//*[@id=\"l_storage_cotdb\"]'", "cotdb setup", is_verified=False)
 
     # smbd cannot start on node1. The admin prefers that node, so all returns there when the failure is cleared.

@@ -158,3 +158,18 @@ def test_join_later_in_place_of_another_server():
         assert sorted(c.sh(1, "net conf list").splitlines()) == whole
         c.sh(1, note.rpartition(": ")[2].replace(" -P", f" -U {ADMINISTRATOR}"))
         c.sh(1, "cotdb verify -A /run/admin", 200)
+
+
+@pytest.mark.seconds(900)
+def test_a_member_is_renamed():
+    """As in doc/operations.md"""
+    with BeforeSetup(2, *BARE) as c:
+        credentials(c)
+        prepare_by_hand(c, f"{SETUP} {JOIN}")
+        answer(c, 1, f"{SETUP} {JOIN} --yes")
+        sid = c.sh(1, "net getlocalsid").split()[-1]
+        c.sh(1, f"net --netbiosname=DATA setlocalsid {sid} && net conf setparm global 'netbios name' DATA")
+        answer(c, 1, f"cotdb setup {JOIN} --yes")
+        c.sh(1, "cotdb rolling-restart --yes", 400)
+        assert c.sh(2, "net getlocalsid").split()[-3:] == ["DATA", "is:", sid]
+        c.sh(1, "cotdb verify -A /run/admin --kerberos && cotdb verify -A /run/admin && cotdb health", 400)

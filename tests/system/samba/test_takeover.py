@@ -2,20 +2,17 @@
 """`cotdb setup --take-over`: a single server becomes a cluster, which grants nothing that the server refused."""
 import json
 import re
-import shlex
 import sys
 
 import pytest
 
 from harness import SOURCE
-from setting_up import answer, begin, expect_no_finding, expect_serves, prepare_by_hand, refuses, smbclient, \
-    ssh_allow, smbd, \
-    user_add
+from setting_up import TAKE_OVER, answer, begin, expect_no_finding, expect_serves, password_set, prepare_by_hand, \
+    refuses, smbclient, smbd, undo, user_add, wait_problems, write
 
 sys.path.append(SOURCE + "/tests/system/release")
 import release      # noqa: E402
 
-TAKE_OVER = "cotdb setup --name FILES --address 10.77.0.201-202 --take-over"
 SHARE = "[data]\npath = /clusterfs/share\n"
 INTERN = "intern%secret"
 RESTRICTED = f"""[global]
@@ -32,14 +29,6 @@ copy = base
 path = /clusterfs/share3
 valid users = {smbd.USER}
 """
-
-
-def write(c, text, path="/etc/samba/smb.conf"):
-    c.sh(1, f"printf %s {shlex.quote(text)} >{path}")
-
-
-def undo(c):
-    c.sh(2, answer(c, 1, "cotdb setup --undo --yes")["by_hand"]["command"] + " --yes")
 
 
 def stops_before_smbd(c, text):
@@ -104,67 +93,39 @@ def test_takeover(cluster):
     expect_no_finding(c, 1, 2)
     assert not answer(c, 1, TAKE_OVER)["changed"]
 
-    # The cluster's databases outlast an undo
-    c.sh(1, """set -e; sharesec denied --replace S-1-1-0:ALLOWED/0/FULL; net conf delparm payroll 'valid users'
-        net conf setparm global 'guest ok' yes; net conf addshare more /clusterfs/share3""")
+    # The cluster's databases outlast an undo, and the old server goes on without them
     undo(c)
+    c.sh(1, """set -e; sharesec denied --replace S-1-1-0:DENIED/0/READ
+        sed -i '/^valid users/d' /etc/samba/smb.conf; printf '[global]\\nguest ok = yes\\n' >>/etc/samba/smb.conf
+        printf '[old]\\navailable = no\\n' >>/etc/samba/smb.conf""")
     prepare_by_hand(c, TAKE_OVER)
     stops_before_smbd(c, "permissions for [denied]")
     c.sh(1, "sharesec denied --delete")
-    for text in '"valid users" of [payroll]', '"guest ok" of [global]', "[more]":
+    for text in '"valid users" of [payroll]', "[old]":
         stops_before_smbd(c, text)
-    c.sh(1, "net conf delshare payroll && net conf delshare more && net conf delparm global 'guest ok'")
+    c.sh(1, "net conf delshare payroll && net conf delshare old")
     answer(c, 1, TAKE_OVER + " --yes")
-    expect_restricted(c)
-    assert is_denied(c, "denied", "ls")
+    assert is_denied(c, "denied", "ls") and not is_denied(c, "payroll", "ls", INTERN)
 
-    c.sh(1, f"printf 'newer\\nnewer\\n' | smbpasswd -s {smbd.USER} && net conf delshare old")
-    databases = "net conf list; net getlocalsid; pdbedit -Lw"
-    newer = c.sh(1, databases)
+    # After a take-over that has failed, the old server is the newer one
     undo(c)
+    c.sh(1, f"printf 'newer\\nnewer\\n' | smbpasswd -s {smbd.USER}")
+    databases = "testparm -s; net getlocalsid; pdbedit -Lw"
+    newer = c.sh(1, databases)
     prepare_by_hand(c, TAKE_OVER)
     stops_before_smbd(c, "which differ from the old server's")
-    assert c.sh(1, databases) == newer
+    assert "from before the take-over" in str(undo(c)["plan"]) and c.sh(1, databases) == newer
+    prepare_by_hand(c, TAKE_OVER)
+    stops_before_smbd(c, "delete them with pdbedit")
+    c.sh(1, f"pdbedit -x {smbd.USER} && pdbedit -x intern")
+    answer(c, 1, TAKE_OVER + " --yes")
+    assert smbclient(c, smbd.ADDRESSES[1], "ls", "base", f"{smbd.USER}%newer").returncode == 0
 
 
 @pytest.mark.long
-def test_refusals(cluster):
+def test_continuous(cluster):
+    """Samba's defaults count as the admin's choice if they are written down"""
     c = begin(cluster, 1)
-    write(c, "include = /etc/samba/rights.%U\n", "/etc/samba/more")
-    write(c, f"{SHARE}[twin]\ncopy = data\n", "/run/shares")
-    c.sh(1, "net conf import /run/shares")
-    for text, problem in [
-        ("[local]\npath = /srv\n", "/srv is on a local filesystem"),
-        (SHARE + "include = /etc/samba/rights.%U\n", r"\[data\] has .include = /etc/samba/rights.%U"),
-        (SHARE + "INCLUDE= /etc/samba/more\n", "rights.%U"),
-        ("config file = /etc/samba/smb.conf.%m\n" + SHARE, "config file"),
-        ("interfaces = lo\nbind interfaces only = yes\n" + SHARE, "bind interfaces only"),
-        ("[ipc$]\nhosts deny = all\n" + SHARE, r"\[ipc\$\]"),
-        ("registry shares = yes\n", r"\[twin\] has .copy = data"),
-        ("default service = data\n[off]\npath = /srv\navailable = no\n" + SHARE, r"\[off\].*default service"),
-        ("username map = /etc/samba/users\n" + SHARE, "username map"),
-        ("netbios name = OLD\n" + SHARE + "invalid users = old\\bob\n", r"\[data\] has .invalid users"),
-        (SHARE + "valid users = @staff-%h\n", r"\[data\] has .valid users"),
-        (SHARE + 'valid users = ""\n', r"\[data\] has .valid users.*admits nobody"),
-        ("Allow Hosts = ,\n" + SHARE, r"\[global\] has .allow hosts.*admits nobody"),
-        (SHARE + "vfs objects = acl_tdb\n", "acl_tdb"),
-        (SHARE + 'invalid users = "a,b"\n', r"invalid users. of \[data\].*would be"),
-        ("[a\\b]\npath = /clusterfs/share\n", r"\[a\\b\]|trial"),
-        ("[gone]\npath = /clusterfs/gone\n", r"\[gone\].*does not exist"),
-        ("[each]\npath = /clusterfs/%U\n", r"\[each\]"),
-        (SHARE + "[twin]\ncopy = data\n[DATA]\nvalid users = root\n", r"\[twin\] has .copy = data.*further down"),
-        (SHARE + "copy = nothing\n", "copy = nothing"),
-        ("domain logons = yes\n" + SHARE, "standalone"),
-    ]:
-        write(c, "[global]\n" + text)
-        refuses(c, TAKE_OVER, problem)
-    c.sh(1, "for i in $(seq 4097); do printf '[s%d]\\npath = /clusterfs/share\\n' $i; done >/etc/samba/smb.conf")
-    problems = answer(c, 1, TAKE_OVER + " --yes", 1)["problems"]
-    assert len(problems) == 1 and "at most 4096" in problems[0]
-    c.sh(1, "sed -i '601,$d' /etc/samba/smb.conf")
-    assert any(line.startswith("registry: [s300]") for line in answer(c, 1, TAKE_OVER + " --dry-run")["plan"])
-
-    # Samba's defaults count as the admin's choice if they are written down
     write(c, RESTRICTED + "posix locking = yes\n[global]\nserver multi channel support = yes\n")
     refuses(c, TAKE_OVER + " --continuous payroll", "posix locking = yes")
     plan = str(answer(c, 1, TAKE_OVER + " --continuous public --dry-run")["plan"])
@@ -172,19 +133,68 @@ def test_refusals(cluster):
     assert not c.sh(1, "ls /tmp | grep -x 'cotdb-......' || :")
 
 
-@pytest.mark.long
-def test_groups_that_restrict(cluster):
+def left_out(c, share):
+    return [line for line in answer(c, 1, TAKE_OVER + " --dry-run")["plan"]
+            if line.startswith(f"[{share}] is not taken over")]
+
+
+@pytest.mark.seconds(400)
+def test_debians_smb_conf(cluster):
     c = begin(cluster, 2)
-    write(c, "[global]\n" + SHARE + 'invalid users = root, @interns\nread list = "+auditors"\n')
-    c.sh(1, f"groupadd -g 7001 interns; groupadd -g 7002 auditors; usermod -aG interns {smbd.USER}")
-    warnings = [step for step in answer(c, 1, TAKE_OVER + " --dry-run")["plan"] if "restricts access" in step]
-    assert [step.split()[3] for step in warnings] == ["root", "interns", "auditors"]
-    ssh_allow(c)
-    refuses(c, TAKE_OVER, f"group auditors restricts access, but {c.name(2)} lacks it")
-    c.sh(2, "groupadd -g 7001 interns; groupadd -g 7002 auditors")
-    refuses(c, TAKE_OVER, "group interns restricts access")
-    c.sh(2, f"usermod -aG interns {smbd.USER}")
-    assert "restricts access" not in str(answer(c, 1, TAKE_OVER + " --dry-run")["plan"])
+    for k in 1, 2:
+        c.sh(k, "cp /usr/share/samba/smb.conf /etc/samba/smb.conf; mkdir -p /var/lib/homes")
+    c.sh(1, "useradd -m -b /var/lib/homes -u 5001 anna && echo hers >~anna/file")
+    password_set(c, "anna")
+    problems = answer(c, 1, TAKE_OVER + " --yes", 1)["problems"]
+    c.sh(1, re.search(r"\[homes\] is not taken over: .*/var/lib/homes/anna.*to move them: (.*)", "\n".join(problems))[1])
+    c.sh(2, "useradd -M -b /clusterfs/home -u 5001 anna")
+    assert not left_out(c, "homes") and left_out(c, "printers")
+    prepare_by_hand(c, TAKE_OVER)
+    assert answer(c, 1, TAKE_OVER + " --yes")["health"]["code"] == 0
+    c.sh(1, "cmp /usr/share/samba/smb.conf /etc/samba/smb.conf.before-cotdb")
+    for k in 1, 2:
+        for share in "anna", "homes":
+            assert "hers" in smbclient(c, f"10.77.0.{k}", "get file -", share, "anna%secret").stdout
+
+    for k in 1, 2:
+        c.sh(k, "useradd -m -b /var/lib/homes -u 5002 bert")
+    password_set(c, "bert")
+    assert "ACCESS_DENIED" in smbclient(c, smbd.ADDRESSES[0], "ls", "anna", "bert%secret").stdout
+    problem = wait_problems(c, 2, "home-local")["home-local"]
+    assert (problem["severity"], problem["users"]) == ("critical", "bert") and "usermod --home" in problem["advice"]
+    c.sh(1, "usermod --move-home --home /clusterfs/home/bert bert")
+    assert "has home" in wait_problems(c, 2, "home-local", "accounts-differ")["accounts-differ"]["users"]
+    c.sh(2, "usermod --home /clusterfs/home/bert bert")
+    wait_problems(c, 2)
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
+@pytest.mark.parametrize("interfaces", ["eth0", "10.77.0.1/24"])
+def test_username_map_and_interfaces(cluster, interfaces):
+    c = begin(cluster, 2, "--spare-network")
+    write(c, f"intern = {smbd.USER}\n", "/etc/samba/users")
+    write(c, f"""[global]\nusername map = /etc/samba/users\ninterfaces = {interfaces}\nbind interfaces only = yes
+        [all]\npath = /clusterfs\nread only = no\nadmin users = intern
+        [closed]\npath = /clusterfs/share\ninvalid users = intern\n""")
+    users_add(c)
+    prepare_by_hand(c, TAKE_OVER)
+    assert answer(c, 1, TAKE_OVER + " --yes")["health"]["code"] == 0
+    assert c.sh(2, "stat -c %U:%a /clusterfs/.cotdb /clusterfs/.cotdb/username.map") == "root:700\nroot:600\n"
+    expect_no_finding(c, 1, 2)
+    for k in 1, 2:
+        c.standby(3 - k, at=k, wait=True)
+        for address in smbd.ADDRESSES:
+            assert "ACCESS_DENIED" in smbclient(c, address, "ls", "closed", f"{smbd.USER}%secret").stdout
+            listing = smbclient(c, address, "ls", "all", INTERN).stdout
+            assert "share2" in listing and ".cotdb" not in listing
+        assert "CONNECTION_REFUSED" in smbclient(c, f"10.79.0.{k}", "ls", "all", INTERN).stderr
+        c.online(3 - k, at=k, wait=True)
+        c.sh(3 - k, "cotdb wait-serving", 200)
+    assert not c.failures(1)
+    old = c.sh(1, "cat /etc/samba/smb.conf.before-cotdb")
+    undo(c)
+    assert c.sh(1, "cat /etc/samba/smb.conf") == old
 
 
 def findings(c, k):
@@ -236,7 +246,7 @@ def test_check_finds_what_0_4_has_widened(cluster):
     fix(c, 1, "restriction-lost", "closed")
     c.sh(1, "net conf setparm top 'veto files' '*.key/.cotdb.lock/'")
     fix(c, 1, "restriction-lost", "global")
-    c.sh(2, findings(c, 2)["write-list-unused", "always"][1].split("otherwise ")[1].replace("SHARE", "always"))
+    c.sh(2, findings(c, 2)["write-list-unused", "always"][1].split("otherwise ")[1])
     assert not findings(c, 1) and not findings(c, 2)
     assert "server smb encrypt = if_required" in c.sh(2, "net conf showshare global")
     expect_restricted(c)

@@ -325,6 +325,7 @@ json *health_judge(json *facts)
 		judge_serving(&j);
 		judge_agreement(&j);
 		judge_file_ids(&j);
+		judge_accounts(&j);
 		judge_streams(&j);
 		judge_space(&j);
 		judge_findings(&j, j.own, field(facts, "findings"));

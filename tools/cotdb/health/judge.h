@@ -72,6 +72,7 @@ void judge_databases(struct judge *j);
 void judge_serving(struct judge *j);
 void judge_agreement(struct judge *j); /* after judge_serving() */
 void judge_file_ids(struct judge *j);  /* likewise */
+void judge_accounts(struct judge *j);  /* likewise */
 void judge_space(struct judge *j);     /* likewise */
 void judge_streams(struct judge *j);   /* likewise */
 /* Judges a list of findings of `cotdb check`. status: of the engine on the node that has found them, or NULL */
@@ -86,7 +87,9 @@ bool mount_is_excluded(const struct judge *j, const struct node *n, const char *
 /* judge_settings.c: these report how n differs from the first node */
 void settings_compare(struct judge *j, const struct node *first, const struct node *n);
 void globals_compare(struct judge *j, const struct node *first, const struct node *n);
-void accounts_compare(struct judge *j, const struct node *first, const struct node *n);
+void identities_compare(struct judge *j, const struct node *first, const struct node *n);
+/* Whether the node has found that its Unix accounts are not the cluster's */
+bool node_has_wrong_accounts(const struct node *n);
 /* Reports a node that turns clients away, and returns whether it does. is_in_use: clients come to it. */
 bool admission_judge(struct judge *j, const struct node *n, bool is_in_use);
 /* Reports a domain member that can give no user an id */

@@ -240,6 +240,6 @@ void judge_agreement(struct judge *j)
 		else
 			versions_compare(j, first, n);
 		if (first->has_accounts && n->has_accounts)
-			accounts_compare(j, first, n);
+			identities_compare(j, first, n);
 	}
 }

@@ -169,11 +169,33 @@ static void nested_judge(struct judge *j, const struct node *n, json *ours)
 	}
 }
 
+/* A connection keeps the ids with which it has begun */
+static void change_judge(struct judge *j, const struct node *n)
+{
+	json *change = field(n->serving, "changes.file_ids");
+	const uint64_t ago_ms =
+	    field_number(change, "ago_ms", 0) + field_number(n->serving, "age_ms", 0);
+
+	if (change != NULL && field_number(n->status, "samba.oldest_connection_ms", 0) > ago_ms)
+		problem_addf(j, PROBLEM_FILES_DIFFER,
+			     (struct instance){ .node = n->name,
+						.for_ms = ago_ms,
+						.affected =
+						    "clients that have connected before and after "
+						    "the change do not see each other's locks",
+						.advice = "let all clients reconnect",
+						.command = "cotdb rolling-restart" },
+			     "share %.100s: its file ids were changed while clients were connected",
+			     field_text(change, "share", "?"));
+}
+
 void judge_file_ids(struct judge *j)
 {
 	FOR_EACH_NODE (n, j) {
 		if (n->is_tested && field(n->serving, "file_ids") == NULL)
 			twins_judge(j, n);
+		if (n->is_tested)
+			change_judge(j, n);
 		if (!n->has_file_ids)
 			continue;
 		conflicts_judge(j, n);

@@ -257,6 +257,9 @@ void judge_serving(struct judge *j)
 		n->has_accounts = task_judge(j, n, field(n->serving, "accounts"), "the users");
 		n->has_file_ids = field(n->serving, "file_ids") != NULL &&
 				  task_judge(j, n, field(n->serving, "file_ids"), "the file ids");
+		n->has_directories =
+		    field(n->serving, "directories") != NULL &&
+		    task_judge(j, n, field(n->serving, "directories"), "the directories");
 		gaps_judge(j, n);
 		FOR_EACH_IN (group, field(n->serving, "shares"))
 			if (shares_state_of(n, group) == SHARES_EXCUSED)
@@ -269,7 +272,7 @@ void judge_serving(struct judge *j)
 
 		if (n->is_tested && node_has_fault(n))
 			faults_judge(j, n, which);
-		else if (!is_refusing)
+		else if (!is_refusing && !node_has_wrong_accounts(n))
 			given_up_judge(j, n);
 	}
 }

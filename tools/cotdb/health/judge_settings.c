@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * judge_settings.c: whether the nodes have the same global settings and users.
+ * judge_settings.c: whether the nodes have the same global settings, SID and username map.
  *
  * A problem's detail goes into `cotdb report`, which knows only its own node's secrets. So it has no user's name, and
  * only the values that report/public.def lets through.
@@ -136,32 +136,21 @@ void globals_compare(struct judge *j, const struct node *first, const struct nod
 	free(detail);
 }
 
-/* ---- accounts ---- */
+/* ---- who the server and its users are ---- */
 
-void accounts_compare(struct judge *j, const struct node *first, const struct node *n)
+void identities_compare(struct judge *j, const struct node *first, const struct node *n)
 {
 	const char *ours = field_text(first->serving, "sid", NULL),
 		   *theirs = field_text(n->serving, "sid", NULL);
 	struct instance one = { .node = n->name };
-	struct names users = { 0 };
 
 	if (texts_differ(ours, theirs))
 		problem_addf(j, PROBLEM_SETTINGS_DIFFER, one,
 			     "the server's SID is %s, but %s on %s", theirs, ours, first->name);
-	FOR_EACH_MEMBER (user, field(first->serving, "users")) {
-		json *uid;
-
-		if (json_object_object_get_ex(field(n->serving, "users"), member_name(user),
-					      &uid) &&
-		    !json_object_equal(uid, lh_entry_v(user)))
-			names_add(&users, member_name(user));
-	}
-	one.advice = "give each user of Samba an account with the same uid on all nodes";
-	one.users = users.text;
-	if (users.n > 0)
+	one.advice = "keep that file on the cluster filesystem, where no user can change it";
+	if (first->has_directories && n->has_directories &&
+	    texts_differ(field_text(first->serving, "directories.username_map", NULL),
+			 field_text(n->serving, "directories.username_map", NULL)))
 		problem_addf(j, PROBLEM_SETTINGS_DIFFER, one,
-			     "the uid of %zu user%s differs from that on %s, or one node has none",
-			     users.n, users.n > 1 ? "s" : "", first->name);
-	if (field_number(n->serving, "users_omitted", 0) > 0)
-		not_tested_addf(j, "whether the nodes agree on all users: there are too many");
+			     "the file of 'username map' differs from that on %s", first->name);
 }

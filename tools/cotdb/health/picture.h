@@ -51,12 +51,13 @@ struct node {
 	uint32_t pnn;
 	const char *name;
 	bool is_self;
-	json *status;			 /* from its own engine */
-	json *seen;			 /* in the "nodes" of this node's engine */
-	json *cib;			 /* in Pacemaker's "nodes" */
-	json *serving;			 /* what it publishes */
-	bool is_recent, is_tested;	 /* `serving` counts; so do its shares and tests */
-	bool has_accounts, has_file_ids; /* so do these parts; only health sets them */
+	json *status;		   /* from its own engine */
+	json *seen;		   /* in the "nodes" of this node's engine */
+	json *cib;		   /* in Pacemaker's "nodes" */
+	json *serving;		   /* what it publishes */
+	bool is_recent, is_tested; /* `serving` counts; so do its shares and tests */
+	/* So do these parts; only health sets them */
+	bool has_accounts, has_file_ids, has_directories;
 
 	enum node_state state;
 	enum serving_role role;
@@ -109,6 +110,9 @@ enum shares_state {
 enum shares_state shares_state_of(const struct node *n, json *group);
 /* NULL: the node lists no such share */
 json *share_group_find(const struct node *n, const char *share);
+
+/* judge_accounts.c: the node whose Unix accounts are most likely right; NULL: none has published any */
+const struct node *accounts_reference(const struct node *nodes, size_t n_nodes);
 
 #define FOR_EACH_NODE(n, j) for (struct node *n = (j)->nodes; n < (j)->nodes + (j)->nodes_n; n++)
 

@@ -463,8 +463,9 @@ static void long_texts_end_whole(void **state)
 		cib_findings_cure(&f, "%s", text);
 		end = strrchr(f.list[before].text, 0xC3);
 		assert_string_equal(end, "\xC3\xBC");
-		end = strrchr(f.list[before].cure, 0xC3);
-		assert_string_equal(end, "\xC3\xBC");
+		/* A command that is cut off might do something else */
+		assert_string_equal(cib_finding_cure(&f.list[before]),
+				    cib_rule_row(CIB_RULE_NO_MONITOR)->cure);
 	}
 	cib_findings_free(&f);
 }
@@ -492,7 +493,7 @@ static void fixes_can_be_typed(void **state)
 	cib_free(cib);
 	assert_string_equal(cib_word("a-b.c").text, "a-b.c");
 	assert_string_equal(cib_word("").text, "''");
-	assert_string_equal(cib_word(NULL).text, "NAME");
+	assert_string_equal(cib_word(NULL).text, "<NAME>");
 }
 
 /* Or no command at all: one that is cut off, or has a control character, is not to be typed */

@@ -41,13 +41,15 @@ struct watch *watch_world_open(void)
 		abort();
 	(void)fflush(stdout);
 	options_init(&w->options);
-	w->options.text[OPTION_persistent_dir] = w->options.text[OPTION_run_dir] = directory;
+	w->options.text[OPTION_persistent_dir] = w->options.text[OPTION_run_dir] =
+	    w->options.text[OPTION_state_dir] = directory;
 	w->now_ms = 1000000;
 	w->smbd = SMBD_STARTED;
 	config_init(w);
 	accounts_init(w);
 	findings_init(w);
 	file_ids_init(w);
+	directories_init(w);
 	shares_init(w);
 	watch_world_mount(w, "");
 	return w;
@@ -61,6 +63,7 @@ void watch_world_close(struct watch *w)
 	json_object_put(w->accounts_json);
 	json_object_put(w->findings_json);
 	json_object_put(w->file_ids_json);
+	json_object_put(w->directories_json);
 	json_object_put(w->had);
 	free(w->shares);
 	free(w);
@@ -109,6 +112,7 @@ void watch_world_pass(struct watch *w, uint64_t ms)
 		shares_settle(w);
 		storages_settle(w);
 		file_ids_settle(w);
+		directories_settle(w);
 	} while (waitid(P_ALL, 0, &ended, WEXITED | WNOWAIT) == 0);
 }
 
@@ -145,10 +149,41 @@ static void builds_add(struct watch *w, bool is_troubled)
 	json_object_object_add(w->findings_json, "smbd_build", build);
 }
 
+/* The real jobs would show this machine's accounts */
+static void accounts_add(struct watch *w)
+{
+	json *scope = account_scope_new(), *table;
+
+	json_object_put(w->accounts_json);
+	w->accounts_json = json_tokener_parse(
+	    "{ \"sid\": \"S-1-5-21-1-2-3\", \"expected_sid\": \"S-1-5-21-1-2-3\" }");
+	add_bool(field(scope, "users"), "root", true);
+	add_bool(field(scope, "groups"), "root", true);
+	add_bool(field(scope, "gids"), "0", true);
+	table = account_table_read(&(struct account_source){ account_source_here, NULL, 0 }, scope);
+	account_table_pack(table, scope, w->accounts_json);
+	json_object_object_add(
+	    w->accounts_json, "agreement",
+	    agreement_judge(w, table, scope,
+			    &(struct account_peers){ add_list(table, "peers"), true, true, true }));
+	json_object_object_del(scope, "users");
+	json_object_object_del(scope, "forced");
+	json_object_object_add(w->accounts_json, "scope", scope);
+	json_object_put(table);
+	json_object_put(w->directories_json);
+	w->directories_json = json_tokener_parse("{ \"username_map\": \"1\", \"local_homes\": [ { "
+						 "\"mount\": \"/\", \"share\": \"homes\", "
+						 "\"count\": 1, \"users\": [ \"root\" ] } ] }");
+	changes_note_sid(w, "S-1-5-21-4-5-6");
+	changes_note_sid(w, "S-1-5-21-1-2-3");
+	w->changes.ids_ms = w->now_ms;
+}
+
 void watch_world_facts(struct serving_facts *to, bool is_troubled)
 {
 	struct watch *w = watch_world_open();
-	struct task *tasks[] = { &w->config, &w->accounts, &w->check, &w->file_ids };
+	struct task *tasks[] = { &w->config, &w->accounts, &w->check, &w->file_ids,
+				 &w->directories };
 
 	w->options.text[OPTION_socket] = is_troubled ? "none" : "socket";
 	(void)snprintf(w->config_path, sizeof(w->config_path), SMB_CONF_PATH);
@@ -175,9 +210,7 @@ void watch_world_facts(struct serving_facts *to, bool is_troubled)
 			     json_object_object_get(w->file_ids_json, "excluded"), 0),
 			 "birth", "1");
 	TAILQ_FIRST(&w->storages)->seen.shortage = SHORTAGE_SPACE;
-	json_object_put(w->accounts_json);
-	w->accounts_json = json_tokener_parse("{ \"sid\": \"S-1-5-21-1-2-3\", \"users\": { "
-					      "\"alice\": 1000 }, \"users_omitted\": 0 }");
+	accounts_add(w);
 	w->findings_json = json_tokener_parse("{ \"findings\": [], \"findings_omitted\": 0 }");
 	builds_add(w, is_troubled);
 	for (size_t i = 0; i < sizeof(tasks) / sizeof(tasks[0]); i++) {

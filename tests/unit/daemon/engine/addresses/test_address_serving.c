@@ -128,6 +128,32 @@ static void test_who_gives_up(void **state)
 	}
 }
 
+/* The second test of each node is that of the accounts */
+static void accounts_set(uint32_t k, const char *results)
+{
+	tests_set(k, results);
+	(void)strcpy(book[k].own.tests.list[1].name, SERVING_ACCOUNTS);
+	book[k].list[0].is_here = k == holder;
+}
+
+static void test_wrong_accounts(void **state)
+{
+	(void)state;
+	begin("", "", NULL);
+	accounts_set(0, "ww");
+	accounts_set(1, "wp");
+	EXPECT(1, "01");
+	/* It is the last that serves */
+	accounts_set(0, "fw");
+	EXPECT(GRACE + 1, "10");
+
+	begin("", "", NULL);
+	accounts_set(0, "wp");
+	accounts_set(1, "ww");
+	EXPECT(GRACE - 1, "00");
+	EXPECT(1, "10");
+}
+
 static void test_grace_and_hold(void **state)
 {
 	char why[BOOK_FAULT_SIZE];
@@ -333,6 +359,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_who_gives_up),
+		cmocka_unit_test(test_wrong_accounts),
 		cmocka_unit_test(test_grace_and_hold),
 		cmocka_unit_test(test_lesser_faults_wait),
 		cmocka_unit_test(test_second_move),

@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* homes.c: the directories that [homes], or a share whose path begins with %H, gives to each user (account_table.h) */
+#include "config.h"
+#include "account_table.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/stat.h>
+#include "share.h"
+
+/* Whether a list of users has that one. may_be: the answer for an entry that could stand for anybody. */
+static bool list_has_user(const char *list, const char *user, bool may_be)
+{
+	char word[256];
+
+	while (smb_list_next(&list, word, sizeof(word)))
+		if (strcasecmp(word, user) == 0 || (may_be && strpbrk(word, "@+&%\\") != NULL))
+			return true;
+	return false;
+}
+
+static bool may_admit(const struct smb_conf *conf, size_t section, const char *user)
+{
+	const char *valid = smb_conf_text(conf, section, "valid users", "");
+
+	return !list_has_user(smb_conf_text(conf, section, "invalid users", ""), user, false) &&
+	       (valid[0] == '\0' || list_has_user(valid, user, true));
+}
+
+static void home_find(json *user, const char *below, const struct mounts *mounts,
+		      void (*found)(const struct home *home, void *arg), void *arg)
+{
+	const char *directory = field_text(user, "home", "");
+	char path[PATH_MAX], resolved[PATH_MAX];
+	struct home home = { .user = field_text(user, "name", ""), .path = resolved };
+	struct stat st;
+
+	if (directory[0] != '/')
+		return;
+	(void)snprintf(path, sizeof(path), "%s%.*s", directory, (int)strcspn(below, "%\""), below);
+	if (strchr(below, '%') != NULL)
+		*strrchr(path, '/') = '\0';
+	mounts_resolve(mounts, path[0] != '\0' ? path : "/", resolved);
+	home.mount = mounts_find(mounts, resolved);
+	home.exists = mount_is_shared(home.mount) || mount_is_automatic(home.mount) ||
+		      (stat(resolved, &st) == 0 && S_ISDIR(st.st_mode));
+	found(&home, arg);
+}
+
+/* %H is the home of the user as whom smbd acts (make_connection_snum()), while [homes] has a fixed path for each user
+ * (lp_add_home()) */
+void homes_find(const struct smb_conf *conf, size_t section, json *scope, json *table,
+		const struct mounts *mounts, void (*found)(const struct home *home, void *arg),
+		void *arg)
+{
+	const char *below = share_below_home(conf, section);
+	char forced[PATH_MAX], path[PATH_MAX];
+
+	if (below == NULL)
+		return;
+	if (share_path(conf, section, path) != SHARE_HOMES &&
+	    smb_text_expand(smb_conf_text(conf, section, "force user", ""), NULL, forced) &&
+	    forced[0] != '\0') {
+		home_find(json_object_object_get(field(table, "users"), account_key(forced)), below,
+			  mounts, found, arg);
+		return;
+	}
+	FOR_EACH_MEMBER (m, field(scope, "users"))
+		if (may_admit(conf, section, member_name(m)))
+			home_find(json_object_object_get(field(table, "users"), member_name(m)),
+				  below, mounts, found, arg);
+}

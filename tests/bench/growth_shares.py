@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""growth_shares.py: how long `cotdb setup` takes with 400 and with 4,000 shares, on a new cluster of two nodes each time"""
+import argparse
+import os
+import statistics
+import sys
+import time
+
+sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)) + "/../system/samba")
+from harness import Cluster                                                     # noqa: E402
+from setting_up import OPTIONS, TAKE_OVER, mount, ssh_allow                     # noqa: E402
+
+SIZES = 400, 4000
+# Gives each share a list of mounts in one transaction, as release 0.5 has left them
+LISTS_ADD = """{ printf 'Windows Registry Editor Version 5.00\\n\\n'; for share in $(ls /clusterfs/all); do
+    printf '[HKLM\\\\SOFTWARE\\\\Samba\\\\smbconf\\\\%s]\\n"fileid:mntdir allow"="/clusterfs"\\n\\n' $share; done
+    } >/run/lists.reg && net registry import /run/lists.reg && crm_attribute --name cotdb-setup-mount-lists --delete"""
+
+
+def timed(c: Cluster, command: str) -> float:
+    begin = time.monotonic()
+    c.sh(1, command, 900)
+    return time.monotonic() - begin
+
+
+def measure(shares: int) -> dict[str, float]:
+    """Seconds, by step"""
+    with Cluster(2, *OPTIONS) as c:
+        mount(c)
+        ssh_allow(c)
+        c.sh(1, f"""set -e; mkdir /clusterfs/all; cd /clusterfs/all; seq -f share%g {shares} | xargs mkdir
+            for share in *; do printf '[%s]\\npath = %s\\nvalid users = @users\\n' $share $PWD/$share; done \\
+                >/etc/samba/smb.conf""")
+        times = {"plan": timed(c, TAKE_OVER + " --dry-run"), "run": timed(c, TAKE_OVER + " --yes"),
+                 "a later run without changes": timed(c, "cotdb setup")}
+        c.sh(1, LISTS_ADD, 1800)
+        c.wait("health is OK", lambda: c.run(1, "cotdb health").returncode == 0, 120, 1)
+        times["a later run that changes each share"] = timed(c, "cotdb setup --yes")
+        if "mntdir" in c.sh(1, "net conf list") or len(c.sh(2, "net conf listshares").split()) != shares + 1:
+            sys.exit("growth: the registry is not what setup was to make")
+        times["--undo"] = timed(c, "cotdb setup --undo --yes")
+        return times
+
+
+def main(args: argparse.Namespace) -> None:
+    pairs = [[measure(shares) for shares in SIZES] for _ in range(args.rounds)]
+    for step in pairs[0][0]:
+        few, many = (statistics.median(pair[i][step] for pair in pairs) for i in (0, 1))
+        ratios = [pair[1][step] / pair[0][step] for pair in pairs]
+        print(f"{step}: {few:.1f} s for {SIZES[0]} shares, {many:.1f} s for {SIZES[1]}: "
+              f"{statistics.median(ratios):.1f} times ({min(ratios):.1f} to {max(ratios):.1f})")

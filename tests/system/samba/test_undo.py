@@ -1,0 +1,144 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""`cotdb setup --undo` after a take-over: the server goes on alone with the cluster's users and shares."""
+import re
+
+import pytest
+
+from setting_up import TAKE_OVER, answer, begin, password_set, prepare_by_hand, refuses, single_server, smbclient, \
+    smbd, ssh_allow, undo, write
+
+CONF = """# the admin's own words
+[global]
+netbios name = OLD
+private dir = /var/lib/samba/own
+[office]
+path = /clusterfs/share
+[gone]
+path = /clusterfs/share2
+[printers]
+printable = yes
+path = /var/tmp
+"""
+USERS = "anna", "bert", "carl", "dora"
+
+
+def old_server(c, k=1):
+    write(c, CONF, k=k)
+    c.sh(k, "mkdir -p /var/lib/samba/own")
+    password_set(c, *USERS[:3], k=k)
+
+
+def taken_over(cluster):
+    c = begin(cluster, 2)
+    for k in 1, 2:
+        c.sh(k, f"for user in {' '.join(USERS)}; do useradd -M $user; done")
+    old_server(c)
+    prepare_by_hand(c, TAKE_OVER)
+    answer(c, 1, TAKE_OVER + " --yes")
+    return c
+
+
+def outcome(c, k, share, credentials):
+    done = smbclient(c, f"10.77.0.{k}", "ls", share, credentials)
+    return "ok" if done.returncode == 0 else re.search(r"NT_STATUS_(\w+)", done.stdout + done.stderr)[1]
+
+
+def outcomes(c, k=1):
+    logins = *(user + "%secret" for user in USERS), "bert%newer"
+    return {(share, login): outcome(c, k, share, login) for share in ("office", "gone", "new") for login in logins}
+
+
+def test_later_changes_stay(cluster):
+    c = taken_over(cluster)
+    password_set(c, "dora")
+    password_set(c, "bert", password="newer")
+    c.sh(1, """set -e; smbpasswd -x anna; net conf setparm office 'invalid users' carl; net conf delshare gone
+        net conf addshare new /clusterfs/share3
+        sharesec new --replace "$(pdbedit -Lv dora | sed -n 's/^User SID: *//p'):DENIED/0/FULL,S-1-1-0:ALLOWED/0/FULL"
+        net conf addshare named /clusterfs/share3; net conf setparm named 'invalid users' 'FILES\\bert'""")
+    wanted = outcomes(c)
+    assert set(wanted.values()) == {"ok", "LOGON_FAILURE", "ACCESS_DENIED", "BAD_NETWORK_NAME"}
+
+    # It need not be run on the old server, which copies from its own disk after the cluster is gone
+    plan = "\n".join(undo(c, 2)["plan"])
+    assert re.search(r'"invalid users" of \[named\].*not carried back.*available = no', plan)
+    with single_server(c):
+        assert outcomes(c) == wanted and outcome(c, 1, "named", "bert%newer") == "BAD_NETWORK_NAME"
+    conf = c.sh(1, "cat /etc/samba/smb.conf")
+    assert "netbios name = OLD" in conf and "[printers]" in conf and "cotdb" not in conf and "clustering" not in conf
+    assert c.sh(1, "cat /etc/samba/smb.conf.before-undo") == CONF
+    assert "anna" in c.sh(1, "pdbedit -L -b tdbsam:/var/lib/samba/own/passdb.tdb.before-undo")
+    assert "cotdb" not in c.sh(1, "cibadmin --query --scope configuration")
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
+def test_an_old_server_that_has_missed_changes(cluster):
+    c = taken_over(cluster)
+    c.sh(1, "smbpasswd -x carl")
+    c.standby(1, at=2, wait=True)
+    c.sh(2, "smbpasswd -x anna")
+    assert "may lack the latest users" in str(answer(c, 1, "cotdb setup --undo --dry-run")["plan"])
+    answer(c, 2, "cotdb setup --undo --yes")
+    text, = answer(c, 1, "cotdb setup --local --undo --yes", 1)["problems"]
+    assert "include = registry" in c.sh(1, "cat /etc/samba/smb.conf")
+
+    # Neither that nor a damaged replica closes the way back
+    c.sh(1, "cd /var/lib/cotdb/persistent; cp passdb.tdb.0 /run/whole; echo damaged >passdb.tdb.0")
+    command = text.split("are deleted: ")[1] + " --yes"
+    assert "to go back without copying anything" in c.run(1, command).stderr
+    c.sh(1, "cp /run/whole /var/lib/cotdb/persistent/passdb.tdb.0 && " + command)
+    assert c.sh(1, "pdbedit -L | cut -d: -f1 | sort").split() == ["anna", "bert"]
+    assert c.sh(1, "cat /etc/samba/smb.conf") == CONF
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
+def test_going_back_without_the_clusters_data(cluster):
+    c = taken_over(cluster)
+    c.sh(1, "smbpasswd -x anna; printf '[a]\\ncopy = none\\n' >>/etc/samba/smb.conf.before-cotdb")
+    refuses(c, "cotdb setup --undo", "move /etc/samba/smb.conf.before-cotdb away, run this command again")
+    c.sh(1, "mv /etc/samba/smb.conf.before-cotdb /run/old")
+    undo(c)
+    c.sh(1, "head -n -2 /run/old >/etc/samba/smb.conf")
+    with single_server(c):
+        assert outcome(c, 1, "office", "anna%secret") == "ok"
+
+
+@pytest.mark.long
+@pytest.mark.seconds(900)
+@pytest.mark.parametrize("has_ssh", [True, False])
+def test_a_pair_is_one_old_server(cluster, has_ssh):
+    c = begin(cluster, 2, is_cloned=False)
+    c.configure(f"location prefer p_fs 50: {c.name(1)}", wait=True)
+    for k in 1, 2:
+        c.sh(k, f"for user in {' '.join(USERS)}; do useradd -M $user; done")
+        old_server(c, k)
+    write(c, "[global]\nusername map = /etc/samba/users\n[top]\npath = /clusterfs\nread only = no\n", "/run/more")
+    for k in 1, 2:
+        write(c, CONF + c.sh(1, "cat /run/more"), k=k)
+        write(c, "anna = boss\n", "/etc/samba/users", k)
+    if has_ssh:
+        ssh_allow(c)
+    else:
+        prepare_by_hand(c, TAKE_OVER)
+    text, = answer(c, 1, TAKE_OVER + " --yes", 1)["problems"]
+    assert "differs" in text and "SID, users" in text and "smb.conf" not in text
+    named = TAKE_OVER + " " + text.split(": add ")[1]
+    assert f"give up the old server of {c.name(2)}" in str(answer(c, 1, named + " --dry-run")["plan"])
+    refuses(c, f"{TAKE_OVER} --old-server {c.name(2)}", "run it on that node")
+
+    if has_ssh:
+        c.sh(1, f"tar -C /var/lib/samba -c own | ssh {c.name(2)} tar -C /var/lib/samba -x")
+        assert "are one old server" in str(answer(c, 1, TAKE_OVER + " --yes")["plan"])
+    else:
+        answer(c, 1, named + " --yes")
+    assert ".cotdb" not in smbclient(c, smbd.ADDRESSES[0], "ls", "top", "boss%secret").stdout
+    c.sh(1, "net conf delparm top 'veto files'; chmod 777 /clusterfs")
+    assert "lock-exposed" in c.run(1, "cotdb check").stdout
+    c.sh(1, "net conf setparm top 'veto files' /.cotdb/; smbpasswd -x bert")
+    sid = c.sh(1, "net getlocalsid").split()[-1]
+    undo(c)
+    for k in 1, 2:
+        assert c.sh(k, "pdbedit -L | cut -d: -f1 | sort").split() == ["anna", "carl"]
+        assert c.sh(k, "net getlocalsid").split()[-1] == sid

@@ -1,0 +1,265 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * takeover_shares.c: which of the old server's shares the cluster gets (takeover.h).
+ *
+ * A share with a fixed directory has to be on the cluster filesystem. One with a directory for each client, such as
+ * [homes], is left out unless these are there too, because distributions enable [homes] whether or not anybody uses it.
+ */
+#include "config.h"
+#include "takeover.h"
+
+#include <stdlib.h>
+#include "daemon/samba/account_table.h"
+#include "daemon/samba/share.h"
+#include "lib/shell_word.h"
+#include "tools/common/name.h"
+#include "tools/smb_conf/obstacles.h"
+
+#define FIRST_UID 1000U /* of people (login.defs(5)) */
+
+/* ---- homes ---- */
+
+struct homes {
+	const struct setup *s;
+	size_t section;
+	json *table;
+	/* "mounts": a set of the cluster filesystems with homes; "people", "others": the users whose homes are local;
+	 * "example": one of those homes */
+	json *found;
+};
+
+static void home_add(const struct home *home, void *arg)
+{
+	const struct homes *h = arg;
+	const char *mount = storage_mount_point(h->s, home->path);
+	char *key = account_key(text_copy(home->user));
+	json *user = json_object_object_get(field(h->table, "users"), key);
+
+	if (mount != NULL) {
+		json_object_object_add(field(h->found, "mounts"), mount, NULL);
+	} else if (home->exists) {
+		json_object_array_add(field(h->found, field_number(user, "uid", 0) >= FIRST_UID
+							  ? "people"
+							  : "others"),
+				      json_object_new_string(home->user));
+		add_text(h->found, "example", home->path);
+	}
+	free(key);
+}
+
+/* In a child, since it looks into filesystems */
+static int homes_print(const void *arg)
+{
+	struct homes h = *(const struct homes *)arg;
+	json *scope = account_scope_new();
+
+	if (!old_server_scope_add(&h.s->old_all.conf, scope))
+		return 1;
+	account_scope_add_config(scope, &h.s->old);
+	h.table = account_table_read(
+	    &(struct account_source){ account_source_here, NULL, SIZE_MAX }, scope);
+	h.found = json_object_new_object();
+	json_object_object_add(h.found, "mounts", json_object_new_object());
+	(void)add_list(h.found, "people");
+	(void)add_list(h.found, "others");
+	homes_find(&h.s->old, h.section, scope, h.table, &h.s->mounts, home_add, &h);
+	return h.table == NULL || fputs(json_object_to_json_string(h.found), stdout) < 0;
+}
+
+/* The caller frees the result */
+static char *words_join(json *list)
+{
+	struct texts words = { .n = 0 };
+	char *all;
+
+	FOR_EACH_IN (one, list)
+		texts_add(&words, "%s", shell_word(json_object_get_string(one)).text);
+	all = texts_join(&words, " ");
+	texts_free(&words);
+	return all;
+}
+
+/* The filesystem of the other shares, or else one that Pacemaker mounts; NULL: none is known */
+static const char *cluster_filesystem(const struct setup *s)
+{
+	const char *mount = NULL;
+
+	for (size_t i = 0; mount == NULL && i < s->n_shares; i++)
+		mount = storage_mount_point(s, s->share[i].path);
+	for (size_t i = 0; mount == NULL && i < s->cib->n_primitives; i++)
+		if (text_is(s->cib->primitives[i].type, "Filesystem"))
+			mount = storage_mount_point(
+			    s, cib_param(&s->cib->primitives[i], "directory").text);
+	return mount;
+}
+
+/* The caller frees the result */
+static char *local_homes_explain(const struct setup *s, json *found)
+{
+	const char *mount = cluster_filesystem(s);
+	char *people = words_join(field(found, "people")),
+	     *others = words_join(field(found, "others"));
+	char *target = text_format("%s/home", mount != NULL ? mount : "");
+	struct texts parts = { .n = 0 };
+	char *text;
+
+	texts_add(&parts, "homes such as %s are on a local filesystem",
+		  field_text(found, "example", "?"));
+	if (others[0] != '\0')
+		texts_add(&parts, "add %s to its \"invalid users\"", others);
+	if (people[0] != '\0' && mount == NULL)
+		texts_add(&parts,
+			  "move those of %s to a cluster filesystem with usermod --move-home",
+			  people);
+	else if (people[0] != '\0')
+		texts_add(
+		    &parts,
+		    "to move them: mkdir -p %s && for user in %s; do usermod --move-home --home "
+		    "%s/\"$user\" \"$user\"; done",
+		    shell_word(target).text, people, shell_word(target).text);
+	text = texts_join(&parts, "; ");
+	texts_free(&parts);
+	free(target);
+	free(others);
+	free(people);
+	return text;
+}
+
+/* Sets path to the mount point of the homes' filesystem. Returns NULL, or why there is none, for the caller to free(). */
+static char *homes_place(struct setup *s, size_t section, char path[PATH_MAX])
+{
+	json *found = command_json(homes_print, &(struct homes){ .s = s, .section = section });
+	struct lh_entry *first = first_member(field(found, "mounts"));
+	const char *mount = first != NULL ? member_name(first) : storage_mount_point(s, "/home");
+	char *why = NULL;
+
+	if (found == NULL)
+		why = text_copy(
+		    "the users' homes cannot be examined; see whether pdbedit -L and getent work");
+	else if (field(found, "example") != NULL)
+		why = local_homes_explain(s, found);
+	else if (mount == NULL)
+		why = text_copy("no user has a home on the cluster filesystem, and /home is local");
+	else if (first != NULL && first->next != NULL)
+		why = text_copy("the homes are on several filesystems; add it later with net conf");
+	else
+		(void)snprintf(path, PATH_MAX, "%s", mount);
+	json_object_put(found);
+	return why;
+}
+
+/* ---- shares ---- */
+
+static bool is_per_user(const struct smb_conf *conf, size_t section)
+{
+	char path[PATH_MAX];
+
+	return share_path(conf, section, path) == SHARE_PARENT ||
+	       share_below_home(conf, section) != NULL;
+}
+
+/* Sets path to a directory that contains the clients' own. Returns as homes_place() does. */
+static char *per_user_place(struct setup *s, size_t section, char path[PATH_MAX])
+{
+	if (share_path(&s->old, section, path) != SHARE_PARENT)
+		return homes_place(s, section, path);
+	return storage_mount_point(s, path) != NULL
+		   ? NULL
+		   : text_format(
+			 "%s is on a local filesystem; move it to the cluster filesystem, and "
+			 "correct the share's path",
+			 path);
+}
+
+bool takeover_is_local_per_user(struct setup *s, size_t section)
+{
+	char path[PATH_MAX];
+	char *why = is_per_user(&s->old, section) ? per_user_place(s, section, path) : NULL;
+	const bool is_local = why != NULL;
+
+	free(why);
+	return is_local;
+}
+
+static void share_leave(struct setup *s, size_t section, const char *why, struct texts *left)
+{
+	const char *name = s->old.sections[section].name;
+
+	texts_add(left, "[%s] is not taken over: %s", name, why);
+	if (smb_conf_text(&s->old, 0, "default service", "")[0] != '\0')
+		setup_refuse(s,
+			     "[%s] is not taken over, so its clients would get the \"default "
+			     "service\"; delete one of the two",
+			     name);
+}
+
+static void share_add(struct setup *s, size_t section, const char *path)
+{
+	const char *name = s->old.sections[section].name;
+
+	for (size_t i = 0; i < s->n_shares && s->share[i].old == 0; i++)
+		if (name_equal(name, s->share[i].name))
+			setup_refuse(
+			    s, "the old server has a share [%s] already; give --share another name",
+			    name);
+	s->share[s->n_shares++] =
+	    (struct setup_share){ text_copy(name), text_copy(path), section,
+				  share_below_home(&s->old, section) != NULL };
+}
+
+static void fixed_take(struct setup *s, size_t section)
+{
+	const char *name = s->old.sections[section].name;
+	char path[PATH_MAX];
+
+	if (strchr(name, '%') == NULL && share_path(&s->old, section, path) == SHARE_WHOLE)
+		share_add(s, section, path);
+	else
+		setup_refuse(
+		    s, "[%s] has %s; take it out of smb.conf, and add it later with net conf", name,
+		    strchr(name, '%') != NULL
+			? "a variable in its name"
+			: "no directory that setup can find on the cluster filesystem");
+}
+
+static void per_user_take(struct setup *s, size_t section, struct texts *left)
+{
+	char path[PATH_MAX];
+	char *why = per_user_place(s, section, path);
+
+	if (why == NULL && s->n_shares > 0 && storage_mount_point(s, s->share->path) != NULL &&
+	    !text_is(storage_mount_point(s, path), storage_mount_point(s, s->share->path)))
+		why =
+		    text_format("%s is on another filesystem than [%s]; add it later with net conf",
+				path, s->share->name);
+	if (why == NULL)
+		share_add(s, section, path);
+	else
+		share_leave(s, section, why, left);
+	free(why);
+}
+
+void takeover_shares_read(struct setup *s)
+{
+	const size_t n_refusals = s->refusals.n;
+	struct texts left = { .n = 0 };
+
+	for (size_t i = 1; i < s->old.n_sections; i++) {
+		const char *obstacle = samba_section_obstacle(&s->old, i);
+
+		if (obstacle != NULL)
+			share_leave(s, i, obstacle, &s->plan);
+		else if (!is_per_user(&s->old, i))
+			fixed_take(s, i);
+	}
+	for (size_t i = 1; i < s->old.n_sections; i++)
+		if (samba_section_obstacle(&s->old, i) == NULL && is_per_user(&s->old, i))
+			per_user_take(s, i, &left);
+	if (s->n_shares == 0 && s->refusals.n == n_refusals)
+		setup_refuse(s, "%s has no share that the cluster can get; add one with --share",
+			     local_old_conf());
+	/* A refusal comes without the plan */
+	for (size_t i = 0; i < left.n; i++)
+		texts_add(s->n_shares > 0 ? &s->plan : &s->refusals, "%s", left.text[i]);
+	texts_free(&left);
+}

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* undo_databases.c: turns this node's replicas into the databases of a single server (undo.h) */
+#include "config.h"
+#include "undo.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <tdb.h>
+#include <unistd.h>
+#include "daemon/common/state_file.h"
+#include "daemon/files/wal.h"
+
+#define KEPT ".before-undo"
+
+char *undo_kept_path(const char *path)
+{
+	char *kept = text_format("%s" KEPT, path);
+
+	for (unsigned int i = 2; access(kept, F_OK) == 0; i++) {
+		free(kept);
+		kept = text_format("%s" KEPT ".%u", path, i);
+	}
+	return kept;
+}
+
+/* A daemon that serves keeps the file whole. After a crash, only its log says what the database is. */
+char *replica_read(const struct setup *s, const char *directory, const char *name,
+		   struct content *c)
+{
+	const struct cib_node *node = cib_node_named(s->cib, s->node);
+	const unsigned long pnn = strtoul(node != NULL ? node->id : "0", NULL, 10) - 1;
+	char *path = text_format("%s/%s.%lu", directory, name, pnn);
+	char *recovered = text_format("%s/undo-%ld.tmp", directory, (long)getpid()),
+	     *failure = NULL;
+	const int rc = s->is_cotdb_active ? -ENOENT : wal_export(path, recovered);
+	char why[256];
+
+	*c = (struct content){ .n = 0 };
+	if (rc != 0 && rc != -ENOENT)
+		failure = text_format("%s: its log cannot be read: %s", path, strerror(-rc));
+	else if ((rc == 0 || access(path, F_OK) == 0 || errno != ENOENT) &&
+		 content_of_file(c, rc == 0 ? recovered : path, why, sizeof(why)) != 0)
+		failure = text_format("%s: %s", path, why);
+	else if (c->is_partial)
+		failure = text_format("%s is only partly restored", path);
+	(void)unlink(recovered);
+	free(recovered);
+	free(path);
+	return failure;
+}
+
+static TDB_DATA data_of(struct slice bytes)
+{
+	return (TDB_DATA){ (unsigned char *)(uintptr_t)bytes.p, bytes.len };
+}
+
+int replica_write(const struct content *c, const char *path)
+{
+	struct tdb_context *tdb = tdb_open(path, (int)c->n + 131, TDB_DEFAULT,
+					   O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	int error = 0;
+
+	if (tdb == NULL)
+		return -errno;
+	for (size_t i = 0; error == 0 && i < c->n; i++)
+		if (tdb_store(tdb, data_of(c->record[i].key), data_of(c->record[i].value),
+			      TDB_INSERT) != 0)
+			error = -EIO;
+	if (error == 0 && fsync(tdb_fd(tdb)) != 0)
+		error = -errno;
+	(void)tdb_close(tdb);
+	return error;
+}
+
+static bool file_has(const char *path, const struct content *c)
+{
+	struct tdb_context *tdb = tdb_open(path, 0, TDB_DEFAULT, O_RDONLY | O_CLOEXEC, 0);
+	bool has_all;
+
+	if (tdb == NULL)
+		return errno == ENOENT && c->n == 0;
+	has_all = (size_t)tdb_traverse_read(tdb, NULL, NULL) == c->n;
+	for (size_t i = 0; has_all && i < c->n; i++) {
+		TDB_DATA value = tdb_fetch(tdb, data_of(c->record[i].key));
+
+		has_all = slice_equal(slice_of(value.dptr, value.dsize), c->record[i].value);
+		free(value.dptr);
+	}
+	(void)tdb_close(tdb);
+	return has_all;
+}
+
+int replica_hand_back(const struct content *c, const char *path)
+{
+	char *new = text_format("%s.cotdb-new", path), *kept = undo_kept_path(path);
+	int error = 0;
+
+	if (!file_has(path, c)) {
+		(void)unlink(new);
+		if ((error = replica_write(c, new)) == 0 && !file_has(new, c))
+			error = -EIO;
+		if (error == 0 &&
+		    ((link(path, kept) != 0 && errno != ENOENT) || rename(new, path) != 0))
+			error = -errno;
+		if (error == 0)
+			error = state_folder_sync(path);
+		(void)unlink(new);
+	}
+	free(kept);
+	free(new);
+	return error;
+}
