@@ -79,19 +79,23 @@ bool account_group_is_in(json *scope, const char *name, json *group)
 	       account_scope_has(scope, "gids", field_text(group, "gid", ""));
 }
 
-/* Whether the table says if the node has that group */
-static bool group_find(json *table, const char *name, json **group)
+/* Whether the table says if the node has that group. One that the other node has from a directory service is in it only
+ * once it has been looked up. */
+static bool group_find(json *table, json *other, const char *name, json **group)
 {
 	*group = NULL;
 	return json_object_object_get_ex(field(table, "groups"), name, group) ||
-	       field_bool(table, "has_all_groups", false);
+	       (field_bool(table, "has_all_groups", false) &&
+		!field_bool(json_object_object_get(field(other, "groups"), name), "is_looked_up",
+			    false));
 }
 
 static void group_compare(const struct comparison *c, const char *name)
 {
 	struct account_difference d = { .name = name };
 
-	if (!group_find(c->ours, name, &d.ours) || !group_find(c->theirs, name, &d.theirs) ||
+	if (!group_find(c->ours, c->theirs, name, &d.ours) ||
+	    !group_find(c->theirs, c->ours, name, &d.theirs) ||
 	    !(account_group_is_in(c->scope, name, d.ours) ||
 	      account_group_is_in(c->scope, name, d.theirs)))
 		return;

@@ -23,7 +23,8 @@
 #define GROUPS_MAX 1000 /* names, and as many gids */
 /* How much is searched below all shares together */
 #define DIRECTORIES_MAX 1000U
-#define ENTRIES_MAX	20000U
+#define ENTRIES_MAX	50000U
+#define ENTRIES_EACH	2000U /* in one directory */
 
 static const char *const flags[] = { "has_homes", "has_domain", "maps_to_guest", "is_partial" };
 
@@ -52,13 +53,13 @@ bool account_scope_has(json *scope, const char *name, const char *key)
 	return json_object_object_get_ex(field(scope, name), key, NULL);
 }
 
-static void key_add(json *scope, const char *name, const char *key)
+static void key_add(json *scope, const char *kind, const char *key)
 {
-	json *set = field(scope, name);
+	json *set = field(scope, kind);
 
 	if (key[0] == '\0' || strlen(key) >= NAME_SIZE || json_object_object_get_ex(set, key, NULL))
 		return;
-	if (strcmp(name, "users") == 0 || json_object_object_length(set) < GROUPS_MAX)
+	if (strcmp(kind, "users") == 0 || json_object_object_length(set) < GROUPS_MAX)
 		add_bool(set, key, true);
 	else
 		add_bool(scope, "is_partial", true);
@@ -74,6 +75,8 @@ static void gid_add(json *scope, uint32_t gid)
 
 void account_scope_merge(json *scope, json *other)
 {
+	FOR_EACH_MEMBER (m, field(other, "forced"))
+		key_add(scope, "forced", member_name(m));
 	FOR_EACH_MEMBER (m, field(other, "groups"))
 		key_add(scope, "groups", member_name(m));
 	FOR_EACH_MEMBER (m, field(other, "gids"))
@@ -87,7 +90,7 @@ void account_scope_merge(json *scope, json *other)
 
 /* Adds a name as Samba has it in a setting, unless it depends on the client or belongs to a domain. "@", "+" and "&" only
  * say where Samba looks for it (token_contains_name()). share may be NULL. */
-static void name_add(json *scope, const char *set, const char *text, const char *share)
+static void name_add(json *scope, const char *kind, const char *text, const char *share)
 {
 	static const char *const unix_domains[] = { "Unix Group\\", "Unix User\\" };
 	char expanded[PATH_MAX], *name;
@@ -100,14 +103,7 @@ static void name_add(json *scope, const char *set, const char *text, const char 
 			name += strlen(unix_domains[i]);
 	if (strchr(name, '\\') != NULL)
 		return;
-	if (strcmp(set, "forced") == 0) {
-		key_add(scope, set, account_key(name));
-		return;
-	}
-	/* Any name may be a group's. Users' own names would fill the set, and their groups are compared with them. */
-	if (name == expanded && account_scope_has(scope, "users", name))
-		return;
-	key_add(scope, set, name);
+	key_add(scope, kind, strcmp(kind, "forced") == 0 ? account_key(name) : name);
 }
 
 static void share_add(json *scope, const struct smb_conf *conf, size_t section)
@@ -121,7 +117,9 @@ static void share_add(json *scope, const struct smb_conf *conf, size_t section)
 	for (size_t i = 0; i < sizeof(lists) / sizeof(lists[0]); i++)
 		for (const char *list = smb_conf_text(conf, section, lists[i], "");
 		     smb_list_next(&list, word, sizeof(word));)
-			name_add(scope, "groups", word, share);
+			/* Any name may be a group's, but a user's own would only fill the set */
+			if (!account_scope_has(scope, "users", word))
+				name_add(scope, "groups", word, share);
 	name_add(scope, "groups", smb_conf_text(conf, section, "force group", ""), share);
 	name_add(scope, "forced", smb_conf_text(conf, section, "force user", ""), share);
 	if (share_below_home(conf, section) != NULL)
@@ -213,7 +211,7 @@ bool account_scope_add_database(json *scope, struct tdb_context *tdb, size_t hea
 
 /* ---- directories ---- */
 
-/* Linux's form of an ACL: u32 version, then entries of u16 tag, u16 permissions, u32 id (linux/posix_acl_xattr.h) */
+/* Linux's form of an ACL: u32 version, then entries of u16 tag, u16 permissions, u32 id (posix_acl_to_xattr()) */
 static void acl_add(json *scope, const char *path)
 {
 	enum { TAG_GROUP = 8 };
@@ -236,12 +234,13 @@ struct search {
 	size_t most, entries;
 };
 
-static void directory_add(struct search *s, const char *path, int stat_flags)
+static void directory_add(struct search *s, const char *path)
 {
 	struct stat st;
 
 	if (json_object_object_get_ex(s->found, path, NULL) ||
-	    fstatat(AT_FDCWD, path, &st, stat_flags) != 0 || !S_ISDIR(st.st_mode))
+	    fstatat(AT_FDCWD, path, &st, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT) != 0 ||
+	    !S_ISDIR(st.st_mode))
 		return;
 	gid_add(s->scope, st.st_gid);
 	acl_add(s->scope, path);
@@ -256,16 +255,19 @@ static bool may_go_on(const struct search *s)
 
 static void children_add(struct search *s, const char *parent)
 {
+	const size_t end = s->entries + ENTRIES_EACH;
 	DIR *directory = opendir(parent);
 	const struct dirent *entry;
 	char path[PATH_MAX];
 
-	while (directory != NULL && may_go_on(s) && (entry = readdir(directory)) != NULL) {
+	while (directory != NULL && may_go_on(s) && s->entries < end &&
+	       (entry = readdir(directory)) != NULL) {
 		s->entries++;
 		if ((entry->d_type == DT_DIR || entry->d_type == DT_UNKNOWN) &&
 		    entry->d_name[0] != '.' &&
-		    snprintf(path, sizeof(path), "%s/%s", parent, entry->d_name) < PATH_MAX)
-			directory_add(s, path, AT_SYMLINK_NOFOLLOW | AT_NO_AUTOMOUNT);
+		    snprintf(path, sizeof(path), "%s/%s", parent[1] != '\0' ? parent : "",
+			     entry->d_name) < PATH_MAX)
+			directory_add(s, path);
 	}
 	if (directory != NULL)
 		(void)closedir(directory);
@@ -275,10 +277,12 @@ static void children_add(struct search *s, const char *parent)
 void account_scope_add_directories(json *scope, const char *const *paths, size_t n)
 {
 	struct search s = { scope, json_object_new_object(), json_object_new_array(), 0, 0 };
+	char resolved[PATH_MAX];
 	struct mounts mounts;
 
 	for (size_t i = 0; i < n; i++)
-		directory_add(&s, paths[i], 0);
+		if (realpath(paths[i], resolved) != NULL)
+			directory_add(&s, resolved);
 	if (mounts_read(MOUNTS_PATH, &mounts) == 0)
 		s.most = json_object_array_length(s.queue) + DIRECTORIES_MAX;
 	for (size_t i = 0; i < mounts.n; i++)

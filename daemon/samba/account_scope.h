@@ -33,7 +33,7 @@ bool account_scope_add_database(json *scope, struct tdb_context *tdb, size_t hea
 void account_scope_add_directories(json *scope, const char *const *paths, size_t n);
 /* Adds the groups in the text of a username map, which it modifies */
 void account_scope_add_map(json *scope, char *map);
-/* Adds all but the users of another scope, which may be any JSON */
+/* Adds all but "users" of another scope, which may be any JSON */
 void account_scope_merge(json *scope, json *other);
 /* name: "users", "forced", "groups" or "gids" */
 bool account_scope_has(json *scope, const char *name, const char *key);

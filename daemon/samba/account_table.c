@@ -84,6 +84,7 @@ struct reading {
 	json *users, *groups;
 	json *gids; /* a set of those that were seen */
 	size_t omitted;
+	bool is_lookup; /* the entries are from the name service, and not from the files */
 };
 
 /* Samba tries a name in lower case first (Get_Pwnam_internals()) */
@@ -124,6 +125,7 @@ static void groups_parse(struct reading *r, FILE *in)
 			continue;
 		json_object_object_add(r->groups, g->gr_name, group = json_object_new_object());
 		add_number(group, "gid", g->gr_gid);
+		add_bool(group, "is_looked_up", r->is_lookup);
 		json_object_object_add(r->gids, field_text(group, "gid", ""), NULL);
 		json_object_object_add(group, "members", members = json_object_new_object());
 		for (char **name = g->gr_mem; *name != NULL; name++)
@@ -142,6 +144,7 @@ static bool entries_read(struct reading *r, const char *database, json *keys)
 		return true;
 	if ((text = r->source->ask(r->source->arg, database, keys)) == NULL)
 		return false;
+	r->is_lookup = keys != NULL;
 	if (text[0] != '\0') {
 		if ((in = fmemopen(text, strlen(text), "r")) == NULL)
 			abort();
@@ -300,7 +303,7 @@ static size_t users_pack(json *table, json *facts)
 	return omitted;
 }
 
-/* "GID:MEMBER,MEMBER"; the caller's to free() */
+/* "GID:MEMBER,MEMBER", after a "+" unless it is from /etc/group; the caller's to free() */
 static char *group_pack(json *group)
 {
 	const char *between = "";
@@ -308,7 +311,8 @@ static char *group_pack(json *group)
 	size_t len;
 	FILE *out = text_open(&text, &len);
 
-	fprintf(out, "%s:", field_text(group, "gid", ""));
+	fprintf(out, "%s%s:", field_bool(group, "is_looked_up", false) ? "+" : "",
+		field_text(group, "gid", ""));
 	FOR_EACH_MEMBER (m, field(group, "members")) {
 		fprintf(out, "%s%s", between, member_name(m));
 		between = ",";
@@ -384,6 +388,7 @@ static json *group_unpack(const char *text)
 	char *list, *rest;
 
 	add_number(group, "gid", strtoul(text, &rest, 10));
+	add_bool(group, "is_looked_up", text[0] == '+');
 	if (*rest != ':')
 		return group;
 	json_object_object_add(group, "members", members = json_object_new_object());

@@ -21,6 +21,8 @@
 /* While the comparison with the other nodes is open, it is repeated after this time, or this multiple of its CPU time */
 #define AGAIN_MS    4000U
 #define AGAIN_TIMES 200U
+/* A node that has just become wrong does not wait for that multiple: the others may follow before its addresses move */
+#define FRESH_MS 30000U
 
 struct tdb_context *accounts_database_open(const struct watch *w, const char *name)
 {
@@ -88,13 +90,12 @@ bool accounts_scope_read(const struct watch *w, json *scope)
 }
 
 /* Adds what this node has found out by itself, so that a node whose smbd does not run can go by it */
-static void scope_publish(const struct watch *w, json *scope, json *to)
+static void scope_publish(const struct watch *w, json *found, json *to)
 {
 	json *own = account_scope_new();
 
-	account_scope_merge(own, scope);
+	account_scope_merge(own, found);
 	json_object_object_del(own, "users");
-	json_object_object_del(own, "forced");
 	json_object_object_add(to, "scope", w->conf.n_sections > 0 ? json_object_get(own) : NULL);
 	json_object_put(own);
 }
@@ -151,8 +152,13 @@ static void accounts_take(struct watch *w)
 	json *before = json_object_get(w->accounts_json);
 
 	task_take_json(w, &w->accounts, &w->accounts_json, PART_ACCOUNTS);
+	if (have_changed(before, w->accounts_json, "agreement.result"))
+		w->agreement_ms = w->now_ms;
 	if (field_bool(w->accounts_json, "agreement.is_open", false))
-		w->accounts.due_ms = w->now_ms + (pause_ms > AGAIN_MS ? pause_ms : AGAIN_MS);
+		w->accounts.due_ms =
+		    w->now_ms + (pause_ms > AGAIN_MS && w->now_ms - w->agreement_ms > FRESH_MS
+				     ? pause_ms
+				     : AGAIN_MS);
 	if (have_changed(before, w->accounts_json, "users") ||
 	    have_changed(before, w->accounts_json, "user_details") ||
 	    have_changed(before, w->accounts_json, "groups"))

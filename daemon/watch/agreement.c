@@ -17,7 +17,7 @@
  * The members of a group change in everyday work, node by node, and then the node that was changed first is the right one.
  * So members, like missing users, count only against a *new* node: one that has never agreed with the others.
  *
- * The file is { "format": 1, "is_new": false, "is_wrong": false, "ids": { "user bob": "1000:1000", "group finance": "1001" } }.
+ * The file is { "format": 1, "is_new": false, "has_met": true, "is_wrong": false, "ids": { "user bob": "1000:1000" } }.
  * A node that cannot read it is new.
  */
 #include "config.h"
@@ -31,7 +31,9 @@
 #include "lib/protocol.h"
 #include "lib/status/ask.h"
 
-#define ASK_MS	      3000
+#define ASK_MS 3000
+#define DISPUTED                                                                                   \
+	"disputed" /* in place of a remembered id, so that a node cannot settle its own while it is alone */
 #define UNSETTLED_MAX 100 /* that are listed; with more, no id counts as settled */
 
 /* ---- the other nodes ---- */
@@ -114,6 +116,7 @@ struct judgement {
 	json *disputed, *shared,
 	    *unknown; /* sets of keys: a peer has another id, the same, or has not said */
 	bool is_new, is_wrong, has_difference;
+	bool has_met; /* another node, ever */
 
 	/* The peer that is being compared */
 	json *agreement, *theirs;
@@ -188,7 +191,7 @@ static bool set_has(json *set, const char *key)
 }
 
 /* Remembers the ids of the scope that nobody contradicts, and forgets those of accounts that are gone */
-static void ids_settle(struct judgement *j, json *in_scope, bool has_heard_all)
+static void ids_settle(struct judgement *j, json *in_scope, bool is_complete)
 {
 	json *kept = json_object_new_object();
 
@@ -196,11 +199,13 @@ static void ids_settle(struct judgement *j, json *in_scope, bool has_heard_all)
 		const char *key = member_name(m);
 		json *id = json_object_object_get(j->remembered, key);
 
-		if (has_heard_all && lh_entry_v(m) != NULL && !set_has(j->disputed, key) &&
+		if (is_complete && lh_entry_v(m) != NULL && !set_has(j->disputed, key) &&
 		    !set_has(j->unknown, key) && set_has(id == NULL ? in_scope : j->shared, key))
 			id = lh_entry_v(m);
 		if (id != NULL)
 			json_object_object_add(kept, key, json_object_get(id));
+		else if (set_has(j->disputed, key))
+			add_text(kept, key, DISPUTED);
 	}
 	json_object_put(j->remembered);
 	j->remembered = kept;
@@ -213,12 +218,14 @@ static json *unsettled_find(const struct judgement *j, json *in_scope, bool *dev
 
 	FOR_EACH_MEMBER (m, j->ours) {
 		const char *key = member_name(m);
+		const char *remembered =
+		    json_object_get_string(json_object_object_get(j->remembered, key));
 
 		if (lh_entry_v(m) == NULL || is_equal_in(j->ours, j->remembered, key) ||
 		    !(set_has(in_scope, key) || set_has(j->disputed, key) ||
 		      set_has(j->remembered, key)))
 			continue;
-		*deviates |= set_has(j->remembered, key);
+		*deviates |= remembered != NULL && strcmp(remembered, DISPUTED) != 0;
 		add_bool(unsettled, key, true);
 	}
 	return unsettled;
@@ -227,14 +234,15 @@ static json *unsettled_find(const struct judgement *j, json *in_scope, bool *dev
 /* ---- the file ---- */
 
 /* Without the file the node is new at its next start, which only makes it give way to others */
-static void memory_write(const char *path, json *before, const struct judgement *j, bool is_wrong)
+static void memory_write(const char *path, json *before, const struct judgement *j)
 {
 	json *now = json_object_new_object();
 	char *text;
 
 	add_number(now, "format", 1);
 	add_bool(now, "is_new", j->is_new);
-	add_bool(now, "is_wrong", is_wrong);
+	add_bool(now, "has_met", j->has_met);
+	add_bool(now, "is_wrong", j->is_wrong);
 	json_object_object_add(now, "ids", json_object_get(j->remembered));
 	if (!json_object_equal(before, now)) {
 		text = must_copy(json_object_to_json_string_ext(now, JSON_C_TO_STRING_PRETTY));
@@ -258,45 +266,55 @@ static json *memory_read(const char *path)
 
 /* ---- the verdict ---- */
 
-/* Whether this node knows which groups count */
+/* Whether this node knows which groups count, including those that own directories */
 static bool knows_scope(const struct watch *w, const struct account_peers *peers)
 {
 	FOR_EACH_IN (facts, peers->facts)
-		if (!field_bool(facts, "agreement.is_new", true) && field(facts, "scope") != NULL)
+		if (!field_bool(facts, "agreement.is_new", true) &&
+		    field(facts, "directories.local_homes") != NULL)
 			return true;
 	return w->directories_json != NULL;
+}
+
+/* Whether no node could contradict this one without having done so. One that is alone speaks for the cluster only if it
+ * serves, and has either agreed with the others before, or never met them. */
+static bool has_heard_all(const struct watch *w, const struct account_peers *peers,
+			  const struct judgement *j)
+{
+	if (peers->has_silent || peers->has_unknown)
+		return false;
+	return json_object_array_length(peers->facts) > 0 ||
+	       (w->smbd == SMBD_STARTED && !(j->is_new && j->has_met));
 }
 
 json *agreement_judge(const struct watch *w, json *table, json *scope,
 		      const struct account_peers *peers)
 {
-	const bool is_alone = json_object_array_length(peers->facts) == 0;
-	/* A node that has neither clients nor company says nothing about the cluster */
-	const bool has_heard_all =
-	    !peers->has_silent && !peers->has_unknown && (!is_alone || w->smbd == SMBD_STARTED);
 	struct judgement j = { .ours = ids_of(table, NULL),
 			       .remembered = json_object_new_object(),
 			       .disputed = json_object_new_object(),
 			       .shared = json_object_new_object(),
 			       .unknown = json_object_new_object() };
 	json *to = json_object_new_object(), *in_scope = ids_of(table, scope), *memory, *unsettled;
-	bool was_wrong, deviates = false;
+	bool is_complete, deviates = false;
 	char path[PATH_MAX];
 
 	(void)snprintf(path, sizeof(path), "%s/accounts", w->options.text[OPTION_state_dir]);
 	memory = memory_read(path);
 	j.is_new = field_bool(memory, "is_new", true);
-	was_wrong = is_alone && field_bool(memory, "is_wrong", false);
+	j.has_met =
+	    field_bool(memory, "has_met", false) || json_object_array_length(peers->facts) > 0;
 	FOR_EACH_MEMBER (m, field(memory, "ids"))
 		json_object_object_add(j.remembered, member_name(m),
 				       json_object_get(lh_entry_v(m)));
 	FOR_EACH_IN (facts, peers->facts)
 		peer_judge(&j, table, scope, facts);
-	ids_settle(&j, in_scope, has_heard_all);
+	is_complete = has_heard_all(w, peers, &j);
+	ids_settle(&j, in_scope, is_complete);
 	unsettled = unsettled_find(&j, in_scope, &deviates);
-	j.is_new &= !has_heard_all || j.has_difference || was_wrong || !knows_scope(w, peers);
-	memory_write(path, memory, &j, j.is_wrong || was_wrong);
-	j.is_wrong |= was_wrong && deviates;
+	j.is_wrong |= field_bool(memory, "is_wrong", false) && deviates;
+	j.is_new &= !is_complete || j.has_difference || !knows_scope(w, peers);
+	memory_write(path, memory, &j);
 
 	add_text(to, "result",
 		 serving_result_names[j.is_wrong		      ? SERVING_FAILS

@@ -40,7 +40,7 @@ static bool ids_differ(const struct smb_conf *a, size_t in_a, const struct smb_c
 	       (before != after || share_has_local_ids(a, in_a) != share_has_local_ids(b, in_b));
 }
 
-static bool share_changes_ids(const struct watch *w, const struct share *s,
+static bool share_changes_ids(const struct watch *w, const struct share *s, const char *resolved,
 			      const struct smb_conf *conf, size_t section)
 {
 	const struct mount *own = mounts_find(&w->mounts, s->storage->directory), *below;
@@ -48,7 +48,7 @@ static bool share_changes_ids(const struct watch *w, const struct share *s,
 
 	if (own->lowest != NULL && ids_differ(&w->conf, s->section, conf, section, own))
 		return true;
-	for (below = mounts_below(&w->mounts, s->path, &n); n > 0; n--, below++)
+	for (below = mounts_below(&w->mounts, resolved, &n); n > 0; n--, below++)
 		if (ids_differ(&w->conf, s->section, conf, section, below))
 			return true;
 	return false;
@@ -57,19 +57,23 @@ static bool share_changes_ids(const struct watch *w, const struct share *s,
 void changes_note_config(struct watch *w, const struct smb_conf *conf)
 {
 	const uint64_t noticed_ms = w->config.outdated_ms != 0 ? w->config.outdated_ms : w->now_ms;
+	const char *resolved = w->resolved;
 	json *sections;
 
-	if (w->smbd != SMBD_STARTED || noticed_ms < w->smbd_since_ms + NOTICE_MS)
+	if (w->smbd != SMBD_STARTED || resolved == NULL ||
+	    noticed_ms < w->smbd_since_ms + NOTICE_MS)
 		return;
 	sections = json_object_new_object();
 	for (size_t i = 1; i < conf->n_sections; i++)
 		add_number(sections, conf->sections[i].name, i);
-	for (const struct share *s = w->shares; s < w->shares + w->n_shares; s++) {
+	for (const struct share *s = w->shares; s < w->shares + w->n_shares;
+	     s++, resolved += strlen(resolved) + 1) {
 		const char *name = w->conf.sections[s->section].name;
 		const size_t section =
 		    json_object_get_uint64(json_object_object_get(sections, name));
 
-		if (section == 0 || s->storage == NULL || !share_changes_ids(w, s, conf, section))
+		if (section == 0 || s->storage == NULL ||
+		    !share_changes_ids(w, s, resolved, conf, section))
 			continue;
 		(void)snprintf(w->changes.ids_share, sizeof(w->changes.ids_share), "%s", name);
 		w->changes.ids_ms = noticed_ms;

@@ -38,14 +38,15 @@ static void stamp_print(FILE *to, const char *path, char end)
 /* The first line is for the Unix accounts. The caller's to free. */
 static char *stamps_read(const struct watch *w)
 {
-	char *text = NULL;
+	char *text = NULL, map[PATH_MAX];
 	size_t len;
 	FILE *to = open_memstream(&text, &len);
 
 	if (to == NULL)
 		abort();
 	stamp_print(to, "/etc/passwd", ' ');
-	stamp_print(to, "/etc/group", '\n');
+	stamp_print(to, "/etc/group", ' ');
+	stamp_print(to, username_map_is_local(w, map) ? map : "", '\n');
 	stamp_print(to, w->config_path, '\n');
 	FOR_EACH_MEMBER (file, w->files)
 		stamp_print(to, member_name(file), '\n');
@@ -83,8 +84,10 @@ static void stamps_take(struct watch *w)
 		free(now);
 		return;
 	}
-	if (w->stamps == NULL || strncmp(now, w->stamps, first + 1) != 0)
+	if (w->stamps == NULL || strncmp(now, w->stamps, first + 1) != 0) {
 		task_request(&w->accounts, w->now_ms);
+		task_request(&w->directories, w->now_ms);
+	}
 	if (w->stamps == NULL || strcmp(now + first, strchr(w->stamps, '\n')) != 0)
 		task_request(&w->config, w->now_ms);
 	free(w->stamps);

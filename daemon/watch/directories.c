@@ -67,33 +67,44 @@ static bool homes_add(const struct watch *w, json *list)
 	return is_read;
 }
 
-/* Whether no probe has found the storage of that path broken */
-static bool may_read(const struct watch *w, const char *path)
+/* The storage of the shares that has that path; NULL: none has */
+static const struct storage *storage_with(const struct watch *w, const char *path)
 {
 	const char *mount = mounts_find(&w->mounts, path)->directory;
 
 	TAILQ_EACH (s, &w->storages, link)
 		if (strcmp(s->directory, mount) == 0)
-			return s->state == STATE_OK;
-	return true;
+			return s;
+	return NULL;
+}
+
+bool username_map_is_local(const struct watch *w, char path[PATH_MAX])
+{
+	if (w->conf.n_sections == 0 ||
+	    !smb_text_expand(smb_conf_text(&w->conf, 0, "username map", ""), NULL, path) ||
+	    path[0] != '/')
+		path[0] = '\0';
+	return path[0] != '\0' && !mount_is_shared(mounts_find(&w->mounts, path)) &&
+	       (storage_with(w, path) == NULL ||
+		strcmp(storage_with(w, path)->directory, "/") == 0);
 }
 
 /* smbd maps nobody if the file is missing (map_username()) */
 static void map_add(const struct watch *w, json *scope, json *to)
 {
 	char path[PATH_MAX], digest[9], *text;
+	const bool is_local = username_map_is_local(w, path);
+	const struct storage *storage = storage_with(w, path);
 	size_t len = 0;
 	int fd;
 
-	add_text(to, "username_map", NULL);
-	if (!smb_text_expand(smb_conf_text(&w->conf, 0, "username map", ""), NULL, path) ||
-	    path[0] != '/' || !may_read(w, path))
+	if (path[0] == '\0' || (storage != NULL && storage->state != STATE_OK))
 		return;
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	text = fd >= 0 ? fd_text(fd, &len) : NULL;
 	(void)snprintf(digest, sizeof(digest), "%08" PRIx32,
 		       jenkins_hash(slice_of(text != NULL ? text : "", len)));
-	add_text(to, "username_map", digest);
+	add_text(to, "username_map", is_local ? digest : NULL);
 	if (text != NULL)
 		account_scope_add_map(scope, text);
 	free(text);

@@ -157,6 +157,7 @@ struct watch {
 
 	struct task accounts, directories, check;
 	json *accounts_json, *directories_json, *findings_json;
+	uint64_t agreement_ms; /* when the result of the test "accounts" last changed */
 	struct changes changes;
 	int check_memory_fd; /* a file in which cotdb-check keeps the scheduler's answer */
 
@@ -242,6 +243,8 @@ json *agreement_judge(const struct watch *w, json *table, json *scope,
 
 void directories_init(struct watch *w);
 void directories_settle(struct watch *w);
+/* Whether the username map is a file of this node alone; sets its path in any case, which may be "" */
+bool username_map_is_local(const struct watch *w, char path[PATH_MAX]);
 
 /* sid may be NULL */
 void changes_note_sid(struct watch *w, const char *sid);

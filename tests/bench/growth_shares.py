@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""growth_shares.py: how long `cotdb setup` takes with 400 and with 4,000 shares, on a new cluster of two nodes each time"""
+"""growth_shares.py: how long `cotdb setup` takes with 400 and with 4,000 shares, each time on two new nodes"""
 import argparse
 import os
 import statistics

@@ -106,9 +106,8 @@ static void difference_add(const struct account_difference *d, void *arg)
 	free(text);
 }
 
-/* Takes the commands */
-static void differences_describe(struct texts *texts, const char *node, char *commands,
-				 struct texts *to)
+/* Takes the advice */
+static void differences_describe(struct texts *texts, char *advice, struct texts *to)
 {
 	enum { MOST_NAMED = 8 };
 	const size_t n = texts->n;
@@ -116,10 +115,10 @@ static void differences_describe(struct texts *texts, const char *node, char *co
 	    texts_join(&(struct texts){ texts->text, n < MOST_NAMED ? n : MOST_NAMED }, ", ");
 
 	if (n > 0)
-		texts_add(to, "the Unix accounts differ: %s%s; run this on %s: %s", all,
-			  n > MOST_NAMED ? ", and more" : "", node, commands);
+		texts_add(to, "the Unix accounts differ: %s%s; %s", all,
+			  n > MOST_NAMED ? ", and more" : "", advice);
 	free(all);
-	free(commands);
+	free(advice);
 	texts_free(texts);
 }
 
@@ -130,9 +129,9 @@ static void tables_compare(const char *our_node, json *ours, const char *their_n
 	struct differences all = { .our_node = our_node, .their_node = their_node };
 
 	account_tables_compare(ours, theirs, scope, difference_add, &all);
-	differences_describe(&all.texts[0], their_node,
-			     accounts_commands(ours, theirs, scope, false), to);
-	differences_describe(&all.texts[1], our_node, accounts_commands(theirs, ours, scope, true),
+	differences_describe(&all.texts[0], accounts_advice(ours, theirs, their_node, scope, false),
+			     to);
+	differences_describe(&all.texts[1], accounts_advice(theirs, ours, our_node, scope, true),
 			     to);
 }
 

@@ -3,8 +3,8 @@
  * accounts_mend.c: the commands that give another node this one's Unix accounts (setup.h).
  *
  * groupmod and usermod refuse an id that is taken, as it is when two groups have each other's gid. So an account that is in
- * the way first gets a free id. Of the users, only Samba's own are moved like that: usermod names any other that is in the
- * way, and its files are the admin's business.
+ * the way first gets a free id. A system's own group is never moved like that, since its files and services need their gid.
+ * Nor is a user that Samba lacks: usermod then names it.
  */
 #include "config.h"
 #include "setup.h"
@@ -13,7 +13,8 @@
 #include "daemon/samba/account_table.h"
 #include "lib/shell_word.h"
 
-/* Debian and Fedora give people and their groups ids up to this one (login.defs(5)) */
+/* Debian and Fedora give people and their groups the ids between these (login.defs(5)) */
+#define ID_MIN 1000U
 #define ID_MAX 60000U
 
 struct mending {
@@ -150,25 +151,49 @@ static void user_commands_add(const struct mending *m, json *scope, const char *
 		  shell_word(field_text(user, "name", key)).text);
 }
 
-char *accounts_commands(json *ours, json *theirs, json *scope, bool only_users)
+/* What to do if a group is to get the gid of one of their system's own; the caller's to free(). NULL: none is. */
+static char *collision_explain(const struct mending *m, const char *node)
 {
-	struct mending m = {
-		ours,	   theirs, only_users, json_object_new_object(), json_object_new_object(),
-		{ .n = 0 }
-	};
-	struct texts commands = { .n = 0 };
-	char *all;
+	json *names = names_by_id(m->theirs, "groups", "gid");
+	char *text = NULL;
 
-	account_tables_compare(ours, theirs, scope, difference_note, &m);
+	FOR_EACH_MEMBER (one, m->groups) {
+		const char *holder = name_with_id(names, lh_entry_v(one), "gid");
+
+		if (text == NULL && holder != NULL &&
+		    field_number(lh_entry_v(one), "gid", 0) < ID_MIN &&
+		    !json_object_object_get_ex(m->groups, holder, NULL))
+			text =
+			    text_format("gid %s belongs to %s on %s, so give %s a gid that is free "
+					"on all nodes, with "
+					"groupmod on each, and give its files that gid with chgrp",
+					field_text(lh_entry_v(one), "gid", "?"), holder, node,
+					member_name(one));
+	}
+	json_object_put(names);
+	return text;
+}
+
+char *accounts_advice(json *wanted, json *present, const char *node, json *scope, bool only_users)
+{
+	struct mending m = { .ours = wanted,
+			     .theirs = present,
+			     .only_users = only_users,
+			     .groups = json_object_new_object(),
+			     .users = json_object_new_object() };
+	struct texts commands = { .n = 0 };
+	char *all, *advice;
+
+	account_tables_compare(wanted, present, scope, difference_note, &m);
 	primary_groups_note(&m);
 	new_members_note(&m, scope);
 	/* Our node is the one to be followed, so none of its accounts gives way to a user that only the other has */
 	if (!only_users)
 		way_clear(&m, m.groups, "groups", "gid", "groupmod -g", &commands);
 	FOR_EACH_MEMBER (group, m.groups)
-		if (!only_users || entry_of(theirs, "groups", member_name(group)) == NULL)
+		if (!only_users || entry_of(present, "groups", member_name(group)) == NULL)
 			texts_add(&commands, "%s -g %s %s",
-				  entry_of(theirs, "groups", member_name(group)) == NULL
+				  entry_of(present, "groups", member_name(group)) == NULL
 				      ? "groupadd"
 				      : "groupmod",
 				  field_text(lh_entry_v(group), "gid", "?"),
@@ -180,9 +205,17 @@ char *accounts_commands(json *ours, json *theirs, json *scope, bool only_users)
 	for (size_t i = 0; i < m.members.n; i++)
 		texts_add(&commands, "%s", m.members.text[i]);
 	all = texts_join(&commands, " && ");
+	if ((advice = collision_explain(&m, node)) == NULL)
+		advice =
+		    text_format("%srun this on %s: %s",
+				strstr(all, "mod -") != NULL
+				    ? "local files keep their old ids, so see to those afterwards; "
+				    : "",
+				node, all);
+	free(all);
 	texts_free(&commands);
 	texts_free(&m.members);
 	json_object_put(m.users);
 	json_object_put(m.groups);
-	return all;
+	return advice;
 }

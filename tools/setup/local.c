@@ -225,6 +225,11 @@ int local_prepare(struct setup *s)
 		    s, WORDS("systemctl", "disable", "--now", s->services.text[i]), NULL);
 	if (code != 0 || !s->writes_conf)
 		return code;
+	if ((code = undo_server_prepare(s)) != 0)
+		return code;
+	/* The node's cache has the SID of each uid, and its server may have had another SID than the one that counts */
+	if (s->is_local && s->may_be_old_server)
+		free(command_output(WORDS("net", "cache", "flush")));
 	error = conf_write(conf, BEFORE);
 	if (error != 0)
 		return tool_fail(s->t, TOOL_EXIT_FAILED, "cannot write " SMB_CONF_PATH ": %s",

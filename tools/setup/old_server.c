@@ -66,8 +66,9 @@ bool old_server_scope_add(const struct smb_conf *conf, json *scope)
 bool old_server_is_used(const struct smb_conf *conf)
 {
 	json *scope = account_scope_new();
-	const bool is_used = samba_own_share(conf) != NULL || !old_server_scope_add(conf, scope) ||
-			     first_member(field(scope, "users")) != NULL;
+	const bool is_used =
+	    samba_own_share(conf) != NULL || smb_conf_text(conf, 0, "realm", "")[0] != '\0' ||
+	    !old_server_scope_add(conf, scope) || first_member(field(scope, "users")) != NULL;
 
 	json_object_put(scope);
 	return is_used;
@@ -168,7 +169,9 @@ void old_server_compare(struct setup *s, const char *node, const char *digest)
 		    strncmp(own + i * DIGITS, digest + i * DIGITS, DIGITS) != 0)
 			texts_add(&parts, "%s", part_names[i]);
 	all = texts_join(&parts, ", ");
-	if (parts.n == 0)
+	if (own == NULL)
+		setup_refuse(s, "%s is a file server already, and %s is not" TAKE, node, s->node);
+	else if (parts.n == 0)
 		texts_add(
 		    &s->plan,
 		    "%s and %s are one old server: they have the same smb.conf, SID and users",

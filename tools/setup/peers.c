@@ -201,13 +201,21 @@ int peers_change(struct setup *s)
 		const char *node = s->peers.text[i];
 		json *answer = peer_ask(s, node, "--yes");
 
-		if (field(answer, "changed") == NULL)
+		if (field(answer, "changed") != NULL) {
+			report_step(s, s->is_undo ? "%s is restored" : "%s is prepared", node);
+		} else if (s->is_undo) {
+			/* The other nodes' way back does not depend on it */
+			texts_add(&s->notes,
+				  "%s is not restored; cotdb setup --local --undo there continues. "
+				  "The cause: %s",
+				  node, field_text(answer, "error.text", "no answer through ssh"));
+			s->has_failed_peer = true;
+		} else {
 			code =
 			    tool_fail(s->t, TOOL_EXIT_FAILED, "%s: %s", node,
 				      field_text(answer, "error.text",
 						 "no answer through ssh; run this command again"));
-		else
-			report_step(s, s->is_undo ? "%s is restored" : "%s is prepared", node);
+		}
 		texts_take(&s->notes, answer, "notes");
 		json_object_put(answer);
 	}

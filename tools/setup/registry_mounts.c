@@ -181,7 +181,7 @@ static void list_compare(struct setup *s, size_t section, const struct known_mou
 	free(text);
 }
 
-bool mount_lists_are_done(const struct setup *s)
+static bool is_done(const struct setup *s)
 {
 	return cib_property(s->cib, PROPERTY) != NULL;
 }
@@ -211,7 +211,7 @@ void mount_lists_compare(struct setup *s, struct registry_changes *changes)
 	bool has_any = false;
 
 	s->keeps_mount_lists = false;
-	if (mount_lists_are_done(s)) {
+	if (is_done(s)) {
 		admins_lists_name(s);
 		return;
 	}
@@ -240,7 +240,7 @@ void mount_lists_compare(struct setup *s, struct registry_changes *changes)
 
 void mount_lists_plan(struct setup *s)
 {
-	if (s->stage == SETUP_DONE && !mount_lists_are_done(s) && !s->keeps_mount_lists)
+	if (s->stage == SETUP_DONE && !is_done(s) && !s->keeps_mount_lists)
 		texts_add(&s->plan, "Pacemaker: record in the property " PROPERTY
 				    " that any " SHARE_MOUNTS_SETTING " is yours from now on");
 }
@@ -253,6 +253,5 @@ int mount_lists_end(struct setup *s)
 			  "Connected clients keep their share's " SHARE_MOUNTS_SETTING
 			  ". Before you mount anything below a share, let them reconnect: cotdb "
 			  "rolling-restart does that.");
-	return mount_lists_are_done(s) || s->keeps_mount_lists ? 0
-							       : property_set(s, PROPERTY, "admin");
+	return is_done(s) || s->keeps_mount_lists ? 0 : property_set(s, PROPERTY, "admin");
 }

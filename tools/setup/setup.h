@@ -128,7 +128,7 @@ struct setup {
 	struct texts services;	 /* that systemd starts on this node, and must not */
 	struct texts peers;	 /* to be changed through ssh */
 	struct texts by_hand;	 /* to be changed, and ssh does not reach them */
-	bool has_failed_peer;	 /* smbd has failed on one of those */
+	bool has_failed_peer;	 /* smbd has failed on one of those, or --undo on any */
 	struct texts reached;	 /* the other servers that ssh reaches */
 	char *workgroup;	 /* of the realm */
 	bool has_old_lock;	 /* SETUP_OLD_LOCK */
@@ -231,7 +231,7 @@ void old_server_check(struct setup *s);
 char *old_server_database(const struct smb_conf *conf, const char *name);
 /* Adds what its databases name to a scope of accounts. False: they cannot be read. */
 bool old_server_scope_add(const struct smb_conf *conf, json *scope);
-/* Whether it has users, or shares that an admin has made */
+/* Whether it has users, a domain, or shares that an admin has made */
 bool old_server_is_used(const struct smb_conf *conf);
 /* What two nodes that are one server have in common; the caller's to free(). NULL: this node was no server. */
 char *old_server_digest(void);
@@ -245,9 +245,9 @@ json *accounts_here(json *scope);
 void accounts_check(struct setup *s);
 /* For a new cluster whose users have been copied */
 int accounts_check_live(struct setup *s);
-/* accounts_mend.c: the commands that give `theirs` the accounts of `ours`; the caller's to free(). With only_users, they
- * just add the users that it lacks. */
-char *accounts_commands(json *ours, json *theirs, json *scope, bool only_users);
+/* accounts_mend.c: how that node, with the table `present`, gets the accounts of `wanted`; the caller's to free(). With
+ * only_users, it just adds the users that it lacks. */
+char *accounts_advice(json *wanted, json *present, const char *node, json *scope, bool only_users);
 
 /* sid.c */
 /* The SID of the server with that smb.conf; NULL: it has none. The caller frees the result. */
@@ -335,8 +335,6 @@ char *registry_veto_add(const char *list, const char *name);
 /* registry_mounts.c */
 /* When the registry is complete: records that no list of release 0.5 is left, if that is so */
 int mount_lists_end(struct setup *s);
-/* Whether that was recorded before this run */
-bool mount_lists_are_done(const struct setup *s);
 
 /* registry_continuous.c */
 /* Asks the installed Samba what it can do */
@@ -376,7 +374,9 @@ void undo_server_plan(struct setup *s);
 int undo_server_begin(struct setup *s);
 /* After that; it also restores the smb.conf of a node that was no server */
 int undo_server_end(struct setup *s);
-/* For a new cluster that is about to serve: forgets the notes that an earlier --undo has left */
+/* For a node that is being prepared: notes that the cluster has not taken over its server yet */
+int undo_server_prepare(struct setup *s);
+/* For a cluster that serves: forgets all such notes */
 int undo_server_forget(struct setup *s);
 
 /* report.c */

@@ -19,7 +19,6 @@
 #define IDMAP_BACKEND "idmap config * : backend"
 #define TDBSAM	      "tdbsam"
 #define BY_HAND	      "; see \"A domain member, or users in LDAP\" in install.md"
-#define USERSHARES    "usershare max shares"
 
 bool takeover_leaves_out(const char *name)
 {
@@ -124,7 +123,10 @@ static bool encoding_check(struct setup *s, const char *path)
 {
 	const struct shell_word file = shell_path(path);
 	const char *charset = smb_conf_text(&s->old, 0, "unix charset", NULL);
+	char *own = file_text(path);
+	const bool is_own_utf8 = own == NULL || is_utf8(own);
 
+	free(own);
 	for (size_t i = 0; i < s->old.n_sections; i++) {
 		const struct smb_section *section = &s->old.sections[i];
 		const char *what = is_utf8(section->name) ? NULL : "name";
@@ -140,14 +142,17 @@ static bool encoding_check(struct setup *s, const char *path)
 				     "the %s of [%s] is in %s, which the registry cannot hold; "
 				     "write it in ASCII",
 				     what, section->name, charset);
-		else
+		else if (is_own_utf8)
 			setup_refuse(s,
-				     "the %s of [%s] is not in UTF-8; convert smb.conf and the "
-				     "files that it "
-				     "includes. From Latin-1: cp %s %s.latin1 && iconv -f latin1 "
-				     "-t utf-8 %s.latin1 >%s",
-				     what, section->name, file.text, file.text, file.text,
-				     file.text);
+				     "the %s of [%s] is not in UTF-8; convert the included file "
+				     "that has it, with iconv",
+				     what, section->name);
+		else
+			setup_refuse(
+			    s,
+			    "the %s of [%s] is not in UTF-8; convert smb.conf. From Latin-1: cp %s "
+			    "%s.latin1 && iconv -f latin1 -t utf-8 %s.latin1 >%s",
+			    what, section->name, file.text, file.text, file.text, file.text);
 		return false;
 	}
 	return true;

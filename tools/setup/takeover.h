@@ -8,6 +8,8 @@
 
 /* ---- takeover.c ---- */
 
+#define USERSHARES "usershare max shares"
+
 /* Reads local_old_conf() into s->old, and adds its shares to s->share. Refuses what a cluster cannot reproduce. */
 void takeover_read(struct setup *s);
 /* Sets all that the registry needs for a section of s->old; 0 is [global], on which the shares rely */

@@ -74,7 +74,7 @@ static const struct {
 	{ MULTICHANNEL, is_off, "is turned off" },
 	{ SHARE_ROOT_SETTING, is_root_only, "is set" },
 	{ "veto files", hides_lock, "hides cotdb's own files" },
-	{ "usershare max shares", is_zero, "becomes 0" },
+	{ USERSHARES, is_zero, "becomes 0" },
 };
 #define N_CHANGES (sizeof(cluster_changes) / sizeof(cluster_changes[0]))
 

@@ -9,6 +9,7 @@
 #include "takeover.h"
 
 #include <stdlib.h>
+#include <sys/stat.h>
 #include "daemon/samba/account_table.h"
 #include "daemon/samba/share.h"
 #include "lib/shell_word.h"
@@ -34,13 +35,18 @@ static void home_add(const struct home *home, void *arg)
 	const char *mount = storage_mount_point(h->s, home->path);
 	char *key = account_key(text_copy(home->user));
 	json *user = json_object_object_get(field(h->table, "users"), key);
+	struct stat st;
 
 	if (mount != NULL) {
 		json_object_object_add(field(h->found, "mounts"), mount, NULL);
 	} else if (home->exists) {
-		json_object_array_add(field(h->found, field_number(user, "uid", 0) >= FIRST_UID
-							  ? "people"
-							  : "others"),
+		/* usermod would also move a directory that is not the user's own, such as /tmp */
+		const uint64_t uid = field_number(user, "uid", 0);
+		const bool is_own = uid >= FIRST_UID &&
+				    stat(field_text(user, "home", ""), &st) == 0 &&
+				    st.st_uid == uid;
+
+		json_object_array_add(field(h->found, is_own ? "people" : "others"),
 				      json_object_new_string(home->user));
 		add_text(h->found, "example", home->path);
 	}
@@ -154,8 +160,10 @@ static bool is_per_user(const struct smb_conf *conf, size_t section)
 {
 	char path[PATH_MAX];
 
-	return share_path(conf, section, path) == SHARE_PARENT ||
-	       share_below_home(conf, section) != NULL;
+	/* smbd finds a share of the registry only by its literal name (find_service()) */
+	return strchr(conf->sections[section].name, '%') == NULL &&
+	       (share_path(conf, section, path) == SHARE_PARENT ||
+		share_below_home(conf, section) != NULL);
 }
 
 /* Sets path to a directory that contains the clients' own. Returns as homes_place() does. */

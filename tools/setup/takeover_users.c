@@ -254,9 +254,9 @@ int takeover_users(struct setup *s)
 
 	if (!s->is_takeover)
 		return 0;
-	if ((code = takeover_share_permissions(s)) != 0 || s->has_old_users)
+	if ((code = takeover_share_permissions(s)) != 0 || (code = sid_take(s)) != 0 ||
+	    s->has_old_users)
 		return code;
-	code = sid_take(s);
 	for (size_t i = 0; code == 0 && i < sizeof(databases) / sizeof(databases[0]); i++)
 		code = database_take(s, databases[i]);
 	if (code == 0)

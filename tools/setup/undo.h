@@ -16,6 +16,8 @@
 
 /* ---- undo_databases.c ---- */
 
+/* Whether a cluster has left Samba's registry in that persistent_dir */
+bool replica_exists(const struct setup *s, const char *directory);
 /* Reads this node's replica in that persistent_dir; the caller ends *c with content_free() in any case. Returns NULL, or
  * why it cannot be read, for the caller to free(). A database that the cluster has never had is empty. */
 char *replica_read(const struct setup *s, const char *directory, const char *name,

@@ -189,14 +189,35 @@ static char *text_prove(struct way_back *b, const struct samba_config *cluster)
 	return text;
 }
 
+/* What only a new file has to do without */
+static void omissions_name(const struct way_back *b)
+{
+	const struct smb_conf *old = &b->s->old_all.conf;
+	const char *map = smb_conf_text(b->cluster, 0, "username map", "");
+
+	for (size_t i = 1; i < old->n_sections; i++)
+		if (samba_index_find(&b->index, old->sections[i].name) == 0 &&
+		    !was_left_out(b->s, i))
+			texts_add(b->lost,
+				  "[%s] of the old smb.conf is left out, because the cluster does "
+				  "not have it",
+				  old->sections[i].name);
+	if (text_is(smb_conf_text(b->cluster, 0, USERSHARES, "0"), "0") &&
+	    !text_is(smb_conf_text(old, 0, USERSHARES, "0"), "0"))
+		texts_add(b->lost, "usershares stay off, as in the cluster");
+	if (strstr(map, "/" SETUP_MAP) != NULL)
+		texts_add(b->lost, "the username map stays in %s, so keep that file", map);
+}
+
 static void losses_name(const struct way_back *b)
 {
 	if (b->is_member)
-		texts_add(
-		    b->lost,
-		    "the membership of %s is not carried back, so its users cannot log in until "
-		    "the server joins again",
-		    smb_conf_text(b->cluster, 0, "realm", ""));
+		texts_add(b->lost,
+			  "the membership of %s, its idmap config and its id mappings are not "
+			  "carried back. Its users "
+			  "cannot log in, and after a new join they may get other ids than their "
+			  "files have",
+			  smb_conf_text(b->cluster, 0, "realm", ""));
 	if (samba_binds_interfaces(b->cluster))
 		texts_add(b->lost, "\"interfaces = %s\" is not carried back: %s",
 			  smb_conf_text(b->cluster, 0, "interfaces", ""),
@@ -226,6 +247,7 @@ char *undo_conf_make(struct setup *s, const struct samba_config *cluster, struct
 		setup_refuse(s, "%s: %s", s->node, defaults.failure);
 	} else if (b.has_changed) {
 		b.defaults = defaults.conf;
+		omissions_name(&b);
 		text = text_prove(&b, cluster);
 	}
 	samba_config_free(&defaults);

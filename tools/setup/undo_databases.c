@@ -24,13 +24,30 @@ char *undo_kept_path(const char *path)
 	return kept;
 }
 
+/* The caller frees the result */
+static char *replica_path(const struct setup *s, const char *directory, const char *name)
+{
+	const struct cib_node *node = cib_node_named(s->cib, s->node);
+
+	/* A node's pnn is its nodeid less one */
+	return text_format("%s/%s.%lu", directory, name,
+			   strtoul(node != NULL ? node->id : "0", NULL, 10) - 1);
+}
+
+bool replica_exists(const struct setup *s, const char *directory)
+{
+	char *path = replica_path(s, directory, "registry.tdb");
+	const bool exists = access(path, F_OK) == 0;
+
+	free(path);
+	return exists;
+}
+
 /* A daemon that serves keeps the file whole. After a crash, only its log says what the database is. */
 char *replica_read(const struct setup *s, const char *directory, const char *name,
 		   struct content *c)
 {
-	const struct cib_node *node = cib_node_named(s->cib, s->node);
-	const unsigned long pnn = strtoul(node != NULL ? node->id : "0", NULL, 10) - 1;
-	char *path = text_format("%s/%s.%lu", directory, name, pnn);
+	char *path = replica_path(s, directory, name);
 	char *recovered = text_format("%s/undo-%ld.tmp", directory, (long)getpid()),
 	     *failure = NULL;
 	const int rc = s->is_cotdb_active ? -ENOENT : wal_export(path, recovered);
@@ -93,21 +110,21 @@ static bool file_has(const char *path, const struct content *c)
 
 int replica_hand_back(const struct content *c, const char *path)
 {
-	char *new = text_format("%s.cotdb-new", path), *kept = undo_kept_path(path);
+	char *draft = text_format("%s.cotdb-new", path), *kept = undo_kept_path(path);
 	int error = 0;
 
 	if (!file_has(path, c)) {
-		(void)unlink(new);
-		if ((error = replica_write(c, new)) == 0 && !file_has(new, c))
+		(void)unlink(draft);
+		if ((error = replica_write(c, draft)) == 0 && !file_has(draft, c))
 			error = -EIO;
 		if (error == 0 &&
-		    ((link(path, kept) != 0 && errno != ENOENT) || rename(new, path) != 0))
+		    ((link(path, kept) != 0 && errno != ENOENT) || rename(draft, path) != 0))
 			error = -errno;
 		if (error == 0)
 			error = state_folder_sync(path);
-		(void)unlink(new);
+		(void)unlink(draft);
 	}
 	free(kept);
-	free(new);
+	free(draft);
 	return error;
 }

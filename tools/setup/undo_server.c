@@ -4,9 +4,14 @@
  * take-over: with them, deleted users and old passwords would work again. So it gets the cluster's (undo.h).
  *
  * A node copies from its own replicas, after cotdb has stopped, and possibly much later than the others. They are right only
- * if the cluster had been finished, and cotdb was active there to the end. So before the resources are deleted, each server
- * gets a permanent node attribute: its persistent_dir, or OUTDATED. A node without it goes back as it was: after a take-over
- * that has failed, the old server is newer than whatever an earlier cluster has left.
+ * if the cluster had been finished, and cotdb was active there to the end. A permanent node attribute says which case it is:
+ *
+ *   UNSERVED     the take-over is not finished, so the old server is newer than whatever an earlier cluster has left
+ *   a directory  the node's persistent_dir has the newest replicas
+ *   OUTDATED     it may not. So does a node that has replicas, but no attribute. It is not restored.
+ *
+ * Two nodes may have one database, on the shared disk. The node on which --undo runs writes that, and gives the others
+ * SHARED before their directory. They leave it alone, since the server may have gone on by the time they are restored.
  */
 #include "config.h"
 #include "undo.h"
@@ -21,17 +26,13 @@
 
 #define ATTRIBUTE "cotdb-setup-undo"
 #define OUTDATED  "outdated"
+#define UNSERVED  "unserved"
+#define SHARED	  "shared:"
 
 static const char *const databases[] = { "share_info.tdb", "group_mapping.tdb",
 					 "account_policy.tdb", "passdb.tdb" };
 
 /* ---- the attribute ---- */
-
-/* The admin may have deleted the resources by hand */
-static bool was_finished(const struct setup *s)
-{
-	return s->stage == SETUP_DONE || (s->stage == SETUP_NEW && mount_lists_are_done(s));
-}
 
 static const char *persistent_dir(const struct setup *s)
 {
@@ -50,14 +51,62 @@ static const char *attribute_of(const struct setup *s, const char *node)
 	return found != NULL ? cib_node_value(found, ATTRIBUTE) : NULL;
 }
 
-/* This node's attribute as it is, or as undo_server_begin() will set it; NULL: none */
+static int attribute_set(struct setup *s, const char *node, const char *value)
+{
+	return command_change(
+	    s,
+	    value != NULL
+		? WORDS("crm_attribute", "--node", node, "--name", ATTRIBUTE, "--update", value)
+		: WORDS("crm_attribute", "--node", node, "--name", ATTRIBUTE, "--delete"),
+	    NULL);
+}
+
+/* This node's attribute as it is, or as undo_server_begin() will set it */
 static const char *own_attribute(const struct setup *s)
 {
 	const char *now = attribute_of(s, s->node);
 
-	if (!was_finished(s) || (s->is_local && !s->is_dry))
+	if (s->stage == SETUP_DONE && s->is_cotdb_active)
+		return persistent_dir(s);
+	if (s->stage == SETUP_DONE && text_is(now, UNSERVED))
+		return OUTDATED;
+	if (now != NULL)
 		return now;
-	return s->is_cotdb_active ? persistent_dir(s) : now != NULL ? now : OUTDATED;
+	return s->stage == SETUP_HELD || !replica_exists(s, persistent_dir(s)) ? UNSERVED
+									       : OUTDATED;
+}
+
+/* Whether the old server keeps that database on a shared filesystem, or on one that Pacemaker mounts */
+static bool is_on_shared_disk(const struct setup *s, const char *name)
+{
+	char *path = old_server_database(&s->old_all.conf, name);
+	const bool is_shared = storage_mount_point(s, path) != NULL;
+
+	free(path);
+	return is_shared;
+}
+
+/* Whether this node can reach all databases of its old server */
+static bool has_all_disks(const struct setup *s)
+{
+	bool has_all = true;
+
+	for (size_t i = 0; i < COUNT(databases); i++) {
+		char *path = old_server_database(&s->old_all.conf, databases[i]);
+
+		has_all &= storage_is_all_mounted(s, path);
+		free(path);
+	}
+	return has_all;
+}
+
+static bool writes_shared_disk(const struct setup *s)
+{
+	bool has_any = false;
+
+	for (size_t i = 0; s->was_server && i < COUNT(databases); i++)
+		has_any |= is_on_shared_disk(s, databases[i]);
+	return has_any && own_attribute(s)[0] == '/';
 }
 
 /* Without this node's daemon, only Pacemaker can say where cotdb runs */
@@ -76,46 +125,50 @@ static bool is_active_on(const struct setup *s, const struct picture *picture, c
 /* If cotdb is active nowhere, an interrupted --undo may have stopped it, and its attributes stay */
 int undo_server_begin(struct setup *s)
 {
+	char *theirs = text_format("%s%s", writes_shared_disk(s) ? SHARED : "", persistent_dir(s));
 	struct tool brief = *s->t;
 	bool is_any_active = false;
 	struct picture picture;
 	int code = 0;
 
-	if (!was_finished(s))
-		return 0;
 	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
-	picture_make(&picture, picture_gather(&brief, false));
-	for (size_t i = 0; i < s->servers.n; i++)
+	picture_make(&picture, s->stage == SETUP_DONE ? picture_gather(&brief, false)
+						      : json_object_new_object());
+	for (size_t i = 0; s->stage == SETUP_DONE && i < s->servers.n; i++)
 		is_any_active |= is_active_on(s, &picture, s->servers.text[i]);
-	for (size_t i = 0; code == 0 && i < s->servers.n; i++) {
-		const char *node = s->servers.text[i];
-		const char *value = is_active_on(s, &picture, node) ? persistent_dir(s) : OUTDATED;
+	for (size_t i = 0; code == 0 && s->stage != SETUP_NEW && i < s->servers.n; i++) {
+		const char *node = s->servers.text[i], *now = attribute_of(s, node);
+		const char *value = s->stage == SETUP_HELD ? UNSERVED : OUTDATED;
 
-		if (is_any_active || attribute_of(s, node) == NULL)
-			code = command_change(s,
-					      WORDS("crm_attribute", "--node", node, "--name",
-						    ATTRIBUTE, "--update", value),
-					      NULL);
-		if (strcmp(node, s->node) == 0 && is_any_active)
-			s->is_cotdb_active = strcmp(value, OUTDATED) != 0;
+		if (strcmp(node, s->node) == 0 && s->is_cotdb_active && s->stage == SETUP_DONE)
+			value = persistent_dir(s);
+		else if (is_any_active && is_active_on(s, &picture, node))
+			value = theirs;
+		if (is_any_active || now == NULL || text_is(now, UNSERVED))
+			code = attribute_set(s, node, value);
 	}
 	picture_end(&picture);
+	free(theirs);
 	return code;
 }
 
-static int attribute_delete(struct setup *s, const char *node)
+int undo_server_prepare(struct setup *s)
 {
-	return command_change(
-	    s, WORDS("crm_attribute", "--node", node, "--name", ATTRIBUTE, "--delete"), NULL);
+	return s->may_be_old_server && s->stage != SETUP_DONE ? attribute_set(s, s->node, UNSERVED)
+							      : 0;
 }
 
 int undo_server_forget(struct setup *s)
 {
-	int code = 0;
+	struct cib *cib;
+	int code = pacemaker_read(s, &cib);
 
-	for (size_t i = 0; code == 0 && i < s->servers.n; i++)
-		if (attribute_of(s, s->servers.text[i]) != NULL)
-			code = attribute_delete(s, s->servers.text[i]);
+	if (code != 0)
+		return code;
+	for (size_t i = 0; code == 0 && i < cib->n_nodes; i++)
+		if (cib->nodes[i].name != NULL && cib_node_value(&cib->nodes[i], ATTRIBUTE) != NULL)
+			code = attribute_set(s, cib->nodes[i].name, NULL);
+	cib_free(cib);
 	return code;
 }
 
@@ -183,39 +236,61 @@ static bool old_server_read(struct setup *s)
 	return s->old.n_sections > 0 && old_server_is_used(&s->old_all.conf);
 }
 
-static void outdated_explain(const struct setup *s, struct texts *to)
+/* Says why this node is not restored now. Returns false if it is. */
+static bool obstacle_explain(const struct setup *s, const char *attribute, struct texts *to)
 {
-	texts_add(to,
-		  "%s was the old server, but keeps the cluster's smb.conf: cotdb is not active "
-		  "there, so it may "
-		  "lack the latest users and shares. Undo a cluster in which it is active; or, to "
-		  "go back with "
-		  "what it has, run this there once the resources are deleted: crm_attribute "
-		  "--node %s --name " ATTRIBUTE " --update %s && cotdb setup --local --undo",
-		  s->node, shell_word(s->node).text, shell_word(persistent_dir(s)).text);
+	if (strcmp(attribute, OUTDATED) == 0)
+		texts_add(to,
+			  "%s was the old server, but keeps the cluster's smb.conf: cotdb is not "
+			  "active there, so it may "
+			  "lack the latest users and shares. Undo a cluster in which it is active; "
+			  "or, to go back with "
+			  "what it has, run this there once the resources are deleted: "
+			  "crm_attribute --node %s --name " ATTRIBUTE
+			  " --update %s && cotdb setup --local --undo",
+			  s->node, shell_word(s->node).text, shell_word(persistent_dir(s)).text);
+	else if (attribute[0] == '/' && !has_all_disks(s))
+		texts_add(to,
+			  "the old server of %s keeps its users on a filesystem that is not "
+			  "mounted there. Unless "
+			  "the node that has it was that server too, and undoes the cluster, %s "
+			  "keeps the "
+			  "cluster's smb.conf until you move the mount there and run cotdb setup "
+			  "--local --undo",
+			  s->node, s->node);
+	else
+		return false;
+	return true;
 }
 
 void undo_server_plan(struct setup *s)
 {
 	struct copy c = { .conf = NULL };
-	const char *directory;
+	const char *attribute, *directory;
 
 	s->is_cotdb_active = s->stage != SETUP_NEW && cluster_has_active_cotdb();
 	s->was_server = old_server_read(s);
-	directory = own_attribute(s);
-	if (!s->was_server || directory == NULL) {
-		texts_add(&s->plan, "%s: restore smb.conf%s", s->node,
-			  s->was_server
-			      ? "; its server has the users, passwords and shares from before the "
-				"take-over"
-			      : "");
-		return;
-	}
-	if (strcmp(directory, OUTDATED) == 0) {
-		outdated_explain(s, s->stage == SETUP_NEW && s->is_local ? &s->refusals : &s->plan);
-		return;
-	}
 	storage_read(s);
+	attribute = own_attribute(s);
+	if (!s->was_server || strcmp(attribute, UNSERVED) == 0) {
+		texts_add(&s->plan, "%s: restore smb.conf%s", s->node,
+			  s->was_server ? "; its server has the users, passwords and shares from "
+					  "before the take-over"
+					: "");
+		return;
+	}
+	/* The other nodes can be undone without this one */
+	if (obstacle_explain(s, attribute,
+			     s->stage != SETUP_NEW &&
+				     (s->is_local ? s->is_dry : attribute[0] != '/')
+				 ? &s->plan
+				 : &s->refusals))
+		return;
+	if ((directory = strchr(attribute, '/')) == NULL) {
+		setup_refuse(s, "the attribute " ATTRIBUTE " of %s is not a directory" UNDO_BY_HAND,
+			     s->node);
+		return;
+	}
 	copy_read(s, directory, &c);
 	texts_add(&s->plan,
 		  "%s: copy the users, passwords, groups and share permissions back to its server, "
@@ -232,20 +307,17 @@ void undo_server_plan(struct setup *s)
 
 /* ---- copying ---- */
 
-/* The passive node of a pair cannot reach files on the shared disk, but the active one writes the same */
-static int databases_hand_back(struct setup *s, const struct copy *c)
+static int databases_hand_back(struct setup *s, const struct copy *c, bool writes_shared)
 {
 	int code = 0;
 
 	for (size_t i = 0; code == 0 && i < COUNT(databases); i++) {
 		char *path = old_server_database(&s->old_all.conf, databases[i]);
-		const int error = replica_hand_back(&c->contents[i], path);
+		const int error = writes_shared || !is_on_shared_disk(s, databases[i])
+				      ? replica_hand_back(&c->contents[i], path)
+				      : 0;
 
-		if (error == -ENOENT)
-			texts_add(&s->notes,
-				  "%s: %s is not written, because its directory is missing.",
-				  s->node, path);
-		else if (error != 0)
+		if (error != 0)
 			code = tool_fail(s->t, TOOL_EXIT_FAILED, "cannot write %s: %s", path,
 					 strerror(-error));
 		free(path);
@@ -257,11 +329,11 @@ static int databases_hand_back(struct setup *s, const struct copy *c)
 static int sid_hand_back(struct setup *s, const struct copy *c)
 {
 	const char *sid = smb_conf_text(&c->cluster.conf, 0, SMB_SID_SETTING, NULL);
-	char *old = sid != NULL ? sid_of(SMB_CONF_BEFORE) : NULL;
+	const char *conf = SMB_CONF_BEFORE;
+	char *old = sid != NULL && has_all_disks(s) ? sid_of(conf) : NULL;
 	const int code =
 	    old != NULL && strcmp(old, sid) != 0
-		? command_change(
-		      s, WORDS("net", "setlocalsid", sid, "--configfile", SMB_CONF_BEFORE), NULL)
+		? command_change(s, WORDS("net", "setlocalsid", sid, "--configfile", conf), NULL)
 		: 0;
 
 	free(old);
@@ -269,17 +341,18 @@ static int sid_hand_back(struct setup *s, const struct copy *c)
 }
 
 /* The plan was made while users could still change their passwords, so all is read again */
-static int copy_back(struct setup *s, const char *directory)
+static int copy_back(struct setup *s, const char *attribute)
 {
 	char *kept = undo_kept_path(SMB_CONF_PATH);
 	struct copy c = { .conf = NULL };
 	int code;
 
 	s->is_cotdb_active = false;
-	copy_read(s, directory, &c);
+	copy_read(s, strchr(attribute, '/'), &c);
 	if (s->refusals.n > 0)
 		code = tool_fail(s->t, TOOL_EXIT_FAILED, "%s", s->refusals.text[0]);
-	else if ((code = databases_hand_back(s, &c)) == 0 && (code = sid_hand_back(s, &c)) == 0)
+	else if ((code = databases_hand_back(s, &c, attribute[0] == '/')) == 0 &&
+		 (code = sid_hand_back(s, &c)) == 0)
 		code = local_restore(s, c.conf, kept);
 	copy_free(&c);
 	free(kept);
@@ -288,14 +361,16 @@ static int copy_back(struct setup *s, const char *directory)
 
 int undo_server_end(struct setup *s)
 {
-	const char *directory = own_attribute(s);
+	const char *attribute = own_attribute(s);
 	int code;
 
-	if (s->was_server && text_is(directory, OUTDATED)) {
-		outdated_explain(s, &s->refusals);
-		return tool_fail(s->t, TOOL_EXIT_FAILED, "%s", s->refusals.text[0]);
-	}
-	code = s->was_server && directory != NULL ? copy_back(s, directory)
-						  : local_restore(s, NULL, NULL);
-	return code == 0 && directory != NULL ? attribute_delete(s, s->node) : code;
+	if (!s->was_server || strcmp(attribute, UNSERVED) == 0)
+		code = local_restore(s, NULL, NULL);
+	else if (obstacle_explain(s, attribute, &s->refusals))
+		code = report_refusals(s, "this node is not restored");
+	else
+		code = copy_back(s, attribute);
+	return code == 0 && (s->stage != SETUP_NEW || attribute_of(s, s->node) != NULL)
+		   ? attribute_set(s, s->node, NULL)
+		   : code;
 }

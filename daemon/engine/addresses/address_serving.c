@@ -18,7 +18,6 @@
 #include "address_book.h"
 
 #include <stdio.h>
-#include <string.h>
 #include "lib/utf8.h"
 
 struct book_node *book_node_find(const struct address_book *b, uint32_t pnn)
@@ -48,6 +47,13 @@ bool book_has_fault_elsewhere(const struct address_book *b)
 	return false;
 }
 
+static bool accounts_are(const struct book_node *n, enum serving_result result)
+{
+	const struct serving_test *t = serving_test_find(&n->tests, SERVING_ACCOUNTS);
+
+	return t != NULL && t->result == result;
+}
+
 static void host_compare(const struct address_book *b, struct book_node *host, uint64_t now_ms)
 {
 	const struct serving_node pair[] = {
@@ -61,7 +67,8 @@ static void host_compare(const struct address_book *b, struct book_node *host, u
 	host->is_substitute = v.has_substitute;
 	host->avoidable = v.avoidable != NULL ? v.avoidable->impact : IMPACT_NONE;
 	/* Its users can work, but with rights that are not theirs */
-	if (v.avoidable != NULL && strcmp(v.avoidable->name, SERVING_ACCOUNTS) == 0)
+	if (v.avoidable != NULL && accounts_are(&b->own, SERVING_FAILS) &&
+	    accounts_are(host, SERVING_WORKS))
 		host->avoidable = IMPACT_ALL;
 }
 
@@ -130,9 +137,7 @@ static void move_note(const struct address_book *b, struct book_address *a, uint
 static uint64_t fault_delay_ms(const struct address_book *b, const struct book_address *a,
 			       enum serving_impact impact, uint64_t delay_ms, uint64_t now_ms)
 {
-	const struct serving_test *accounts = serving_test_find(&b->own.tests, SERVING_ACCOUNTS);
-
-	if (!a->is_here && accounts != NULL && accounts->result == SERVING_FAILS)
+	if (!a->is_here && accounts_are(&b->own, SERVING_FAILS))
 		return 0;
 	if (impact == IMPACT_ALL || delay_ms < SERVING_GRACE_MS)
 		delay_ms = SERVING_GRACE_MS;

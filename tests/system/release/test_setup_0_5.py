@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""What release 0.5's `cotdb setup` has made is upgraded under a client, loses its lists of mounts, and is taken back."""
+"""What the setup of release 0.5 has made is upgraded under a client, loses its lists of mounts, and is taken back."""
 import os
 import shlex
 import sys

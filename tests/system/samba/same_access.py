@@ -153,6 +153,7 @@ def plan_import(plan: list[str]) -> None:
     pathlib.Path(CLUSTER, "registry.tdb").unlink(missing_ok=True)
     pathlib.Path(CLUSTER, "import").write_text("".join(sections))
     run("net", "-s", CLUSTER + "/smb.conf", "conf", "import", CLUSTER + "/import")
+    run("net", "cache", "flush")        # unlike a take-over, this changes the SID
     for source, copy in re.findall(r"copy the username map (\S+) to (\S+),", "\n".join(plan)):
         os.makedirs(os.path.dirname(copy), 0o700, exist_ok=True)
         shutil.copy(source, copy)

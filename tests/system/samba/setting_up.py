@@ -98,7 +98,8 @@ def wait_problems(c, k, *names, seconds=40):
 
 def accounts_mend(c, texts):
     """Types the commands with which setup mends Unix accounts. Returns how many of its texts have some."""
-    found = [match for text in texts if (match := re.search(r"Unix accounts differ: .*; run this on (\S+): (.*)", text))]
+    pattern = re.compile(r"Unix accounts differ: .*; run this on (\S+): (.*)")
+    found = [match for text in texts if (match := pattern.search(text))]
     for match in found:
         print(match[0])
         c.sh(int(c.alias(match[1])[4:]), match[2])

@@ -69,6 +69,19 @@ def test_other_ids(cluster):
 
 
 @pytest.mark.long
+def test_a_systems_own_group_stays(cluster):
+    c = old_server(cluster, RIGHT + "; groupmod -g 871 finance; groupadd -g 870 backups")
+    c.sh(1, "groupmod -g 870 finance; chgrp finance /clusterfs/office/2026/private")
+    ssh_allow(c)
+    text, = answer(c, 1, TAKE_OVER + " --yes", 1)["problems"]
+    assert "gid 870 belongs to backups" in text and "give finance a gid that is free on all nodes" in text
+    for k in 1, 2:
+        c.sh(k, "groupmod -g 3001 finance; chgrp finance /clusterfs/office/2026/private")
+    answer(c, 1, TAKE_OVER + " --yes")
+    expect_private(c, "10.77.0.1", "10.77.0.2")
+
+
+@pytest.mark.long
 @pytest.mark.seconds(600)
 def test_without_ssh_and_day_two(cluster):
     c = old_server(cluster, "groupadd -g 3001 printing; useradd -M -N -u 2001 -G printing intern")

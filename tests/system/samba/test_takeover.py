@@ -96,14 +96,14 @@ def test_takeover(cluster):
     # The cluster's databases outlast an undo, and the old server goes on without them
     undo(c)
     c.sh(1, """set -e; sharesec denied --replace S-1-1-0:DENIED/0/READ
-        sed -i '/^valid users/d' /etc/samba/smb.conf; printf '[global]\\nguest ok = yes\\n' >>/etc/samba/smb.conf
+        sed -i '/^valid users/d' /etc/samba/smb.conf; sed -i '/^map to guest/d' /etc/samba/smb.conf
         printf '[old]\\navailable = no\\n' >>/etc/samba/smb.conf""")
     prepare_by_hand(c, TAKE_OVER)
     stops_before_smbd(c, "permissions for [denied]")
     c.sh(1, "sharesec denied --delete")
-    for text in '"valid users" of [payroll]', "[old]":
+    for text in '"valid users" of [payroll]', '"map to guest" of [global]', "[old]":
         stops_before_smbd(c, text)
-    c.sh(1, "net conf delshare payroll && net conf delshare old")
+    c.sh(1, "net conf delshare payroll && net conf delshare old && net conf delparm global 'map to guest'")
     answer(c, 1, TAKE_OVER + " --yes")
     assert is_denied(c, "denied", "ls") and not is_denied(c, "payroll", "ls", INTERN)
 
@@ -120,6 +120,14 @@ def test_takeover(cluster):
     c.sh(1, f"pdbedit -x {smbd.USER} && pdbedit -x intern")
     answer(c, 1, TAKE_OVER + " --yes")
     assert smbclient(c, smbd.ADDRESSES[1], "ls", "base", f"{smbd.USER}%newer").returncode == 0
+
+    # The users keep their SIDs under another name, too
+    undo(c)
+    renamed = TAKE_OVER.replace("FILES", "DATA")
+    prepare_by_hand(c, renamed)
+    c.sh(1, re.search("net conf delparm .*'", answer(c, 1, renamed + " --yes", 1)["error"]["text"])[0])
+    answer(c, 1, renamed + " --yes")
+    assert c.sh(2, user_sid) == sid
 
 
 @pytest.mark.long
@@ -146,7 +154,8 @@ def test_debians_smb_conf(cluster):
     c.sh(1, "useradd -m -b /var/lib/homes -u 5001 anna && echo hers >~anna/file")
     password_set(c, "anna")
     problems = answer(c, 1, TAKE_OVER + " --yes", 1)["problems"]
-    c.sh(1, re.search(r"\[homes\] is not taken over: .*/var/lib/homes/anna.*to move them: (.*)", "\n".join(problems))[1])
+    advice = re.search(r"\[homes\] is not taken over: .*/var/lib/homes/anna.*to move them: (.*)", "\n".join(problems))
+    c.sh(1, advice[1])
     c.sh(2, "useradd -M -b /clusterfs/home -u 5001 anna")
     assert not left_out(c, "homes") and left_out(c, "printers")
     prepare_by_hand(c, TAKE_OVER)
@@ -172,7 +181,9 @@ def test_debians_smb_conf(cluster):
 @pytest.mark.seconds(600)
 @pytest.mark.parametrize("interfaces", ["eth0", "10.77.0.1/24"])
 def test_username_map_and_interfaces(cluster, interfaces):
-    c = begin(cluster, 2, "--spare-network")
+    c = begin(cluster, 2)
+    for k in 1, 2:
+        c.sh(k, "ip link add other type veth && ip address add 10.88.0.1/24 dev other && ip link set other up")
     write(c, f"intern = {smbd.USER}\n", "/etc/samba/users")
     write(c, f"""[global]\nusername map = /etc/samba/users\ninterfaces = {interfaces}\nbind interfaces only = yes
         [all]\npath = /clusterfs\nread only = no\nadmin users = intern
@@ -188,7 +199,7 @@ def test_username_map_and_interfaces(cluster, interfaces):
             assert "ACCESS_DENIED" in smbclient(c, address, "ls", "closed", f"{smbd.USER}%secret").stdout
             listing = smbclient(c, address, "ls", "all", INTERN).stdout
             assert "share2" in listing and ".cotdb" not in listing
-        assert "CONNECTION_REFUSED" in smbclient(c, f"10.79.0.{k}", "ls", "all", INTERN).stderr
+        assert "CONNECTION_REFUSED" in c.run(k, "smbclient -s /dev/null -N -L 10.88.0.1").stderr
         c.online(3 - k, at=k, wait=True)
         c.sh(3 - k, "cotdb wait-serving", 200)
     assert not c.failures(1)

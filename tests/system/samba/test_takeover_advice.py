@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Each refusal of `cotdb setup --take-over` names its cause and what to do. That is done here, and then setup passes."""
+"""Each refusal of `cotdb setup --take-over` names its cause and a fix. With that fix, setup passes."""
 # reads: tools/setup/*.c tools/smb_conf/obstacles.c
 import pathlib
 import re
@@ -66,6 +66,13 @@ CASES = [
          sed('s/"a,b"/a b/')),
     Case("[a\\b]\npath = /clusterfs/share\n", r"\[a\\b\]", "rename it", sed(r"s/a\\b/ab/")),
     Case("[%m]\npath = /clusterfs/share\n" + SHARE, "a variable in its name", "take it out of smb.conf", sed("2,3d")),
+    Case("[%U]\npath = /clusterfs/%U\n" + SHARE, "a variable in its name", "take it out of smb.conf", sed("2,3d")),
+    Case("[homes]\n", r"\[homes\] is not taken over: homes such as /var/tmp", 'add scanner to its "invalid users"',
+         f"printf 'invalid users = scanner\\n[a]\\npath = /clusterfs/share\\n' >>{CONF}",
+         "useradd -M -d /var/tmp scanner && printf 'a\\na\\n' | smbpasswd -s -a scanner"),
+    Case(SHARE + "include = /etc/samba/more\n", "is not in UTF-8", "convert the included file",
+         "iconv -f latin1 -t utf-8 /run/more >/etc/samba/more",
+         r"printf 'comment = B\374ro\n' | tee /run/more >/etc/samba/more"),
     Case("[each]\npath = %$(TOP)/x\n" + SHARE, r"\[each\] has no directory", "take it out of smb.conf", sed("2,3d")),
     Case("[each]\npath = /srv/%U\n", r"\[each\] is not taken over: /srv is on a local", "correct the share's path",
          sed("s,/srv,/clusterfs/share,")),
@@ -84,7 +91,7 @@ CASES = [
     Case(SHARE + "comment = B?ro\n", r"the comment of \[data\] is not in UTF-8", "From Latin-1:", "Latin-1: (.*)",
          sed(r"s/?/\xfc/")),
     Case("unix charset = ISO-8859-1\n[B?ro]\npath = /clusterfs/share\n", "is in ISO-8859-1", "write it in ASCII",
-         sed(r"s/\xfc/ue/"), sed(r"s/?/\xfc/")),
+         sed(r"s/\xfc/u/"), sed(r"s/?/\xfc/")),
     Case(SHARE, "--old-server other", "so run it on that node", ":", options=" --old-server other"),
     Case("", "at most 4096", "take some out", sed("602,$d"),
          f"seq -f '[s%g]' 4097 | sed 'a path = /clusterfs/share' >>{CONF}"),

@@ -62,6 +62,7 @@ def test_later_changes_stay(cluster):
     # It need not be run on the old server, which copies from its own disk after the cluster is gone
     plan = "\n".join(undo(c, 2)["plan"])
     assert re.search(r'"invalid users" of \[named\].*not carried back.*available = no', plan)
+    assert "[gone] of the old smb.conf is left out" in plan
     with single_server(c):
         assert outcomes(c) == wanted and outcome(c, 1, "named", "bert%newer") == "BAD_NETWORK_NAME"
     conf = c.sh(1, "cat /etc/samba/smb.conf")
@@ -73,13 +74,19 @@ def test_later_changes_stay(cluster):
 
 @pytest.mark.long
 @pytest.mark.seconds(600)
-def test_an_old_server_that_has_missed_changes(cluster):
+@pytest.mark.parametrize("how", ["standby", "ban"])
+def test_an_old_server_that_has_missed_changes(cluster, how):
     c = taken_over(cluster)
     c.sh(1, "smbpasswd -x carl")
-    c.standby(1, at=2, wait=True)
+    if how == "standby":
+        c.standby(1, at=2, wait=True)
+        ssh_allow(c)
+    else:
+        c.sh(2, f"crm_resource --ban -r c_cotdb -N {c.name(1)}; crm_resource --wait", 200)
     c.sh(2, "smbpasswd -x anna")
     assert "may lack the latest users" in str(answer(c, 1, "cotdb setup --undo --dry-run")["plan"])
-    answer(c, 2, "cotdb setup --undo --yes")
+    answer(c, 2, "cotdb setup --undo --yes", 1 if how == "standby" else 0)
+    assert "registry" not in c.sh(2, "cat /etc/samba/smb.conf")
     text, = answer(c, 1, "cotdb setup --local --undo --yes", 1)["problems"]
     assert "include = registry" in c.sh(1, "cat /etc/samba/smb.conf")
 
@@ -142,3 +149,43 @@ def test_a_pair_is_one_old_server(cluster, has_ssh):
     for k in 1, 2:
         assert c.sh(k, "pdbedit -L | cut -d: -f1 | sort").split() == ["anna", "carl"]
         assert c.sh(k, "net getlocalsid").split()[-1] == sid
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
+@pytest.mark.parametrize("servers", [(1,), (1, 2)])
+def test_users_on_the_shared_disk(cluster, servers):
+    c = begin(cluster, 2, is_cloned=False)
+
+    def mount_on(k):
+        c.sh(1, f"crm_resource --move -r {top} --node {c.name(k)}; crm_resource --wait; crm_resource --clear -r {top}",
+             200)
+
+    def users(k):
+        return c.sh(k, "pdbedit -L | cut -d: -f1 | sort").split()
+
+    c.sh(1, "crm_attribute --type rsc_defaults --name resource-stickiness --update 100")
+    top = "p_fs"
+    mount_on(1)
+    for k in 1, 2:
+        c.sh(k, "useradd -M anna; useradd -M bert")
+    for k in servers:
+        write(c, CONF.replace("/var/lib/samba/own", "/clusterfs/private"), k=k)
+    c.sh(1, "mkdir /clusterfs/private")
+    password_set(c, "anna", "bert")
+    prepare_by_hand(c, TAKE_OVER)
+    answer(c, 1, f"{TAKE_OVER} --old-server {c.name(1)} --yes")
+    c.sh(1, "smbpasswd -x anna")
+    top = "g_files"
+    mount_on(2)
+    refuses(c, "cotdb setup --undo", "not mounted there")
+    answer(c, 2, "cotdb setup --undo --yes")
+    top = "p_fs"
+    if len(servers) == 1:
+        refuses(c, "cotdb setup --local --undo", "move the mount there")
+    else:
+        assert users(2) == ["bert"]
+        c.sh(2, "smbpasswd -x bert")
+    mount_on(1)
+    answer(c, 1, "cotdb setup --local --undo --yes")
+    assert users(1) == (["bert"] if len(servers) == 1 else [])

@@ -73,7 +73,7 @@ bool node_has_wrong_accounts(const struct node *n)
 /* The node with the highest rank is the one that the others are compared with */
 static int rank_of(const struct node *n)
 {
-	return 4 * !node_has_wrong_accounts(n) +
+	return 8 * !node_has_wrong_accounts(n) + 4 * (field(n->serving, "agreement") != NULL) +
 	       2 * !field_bool(n->serving, "agreement.is_new", true) + n->is_tested;
 }
 
@@ -88,9 +88,9 @@ const struct node *accounts_reference(const struct node *nodes, size_t n_nodes)
 	return best;
 }
 
-/* Returns whether a difference changes access */
+/* Returns whether a difference changes access. *lacks_some: the first node lacks an account that the other has. */
 static bool tables_compare(struct judge *j, const struct node *first, const struct node *n,
-			   json *scope)
+			   json *scope, bool *lacks_some)
 {
 	json *ours = account_table_unpack(first->serving),
 	     *theirs = account_table_unpack(n->serving);
@@ -105,10 +105,11 @@ static bool tables_compare(struct judge *j, const struct node *first, const stru
 		    j, "whether the nodes agree on all users and groups: there are too many");
 	json_object_put(theirs);
 	json_object_put(ours);
+	*lacks_some = all.is_first_lacking[false];
 	return all.texts[true].n > 0;
 }
 
-/* A node remembers the ids of the others, which may all be down */
+/* A node remembers the ids of the others, which may be down, or may not have found the group yet */
 static void lone_report(struct judge *j, const struct node *n)
 {
 	struct names names = { 0 };
@@ -124,19 +125,30 @@ static void lone_report(struct judge *j, const struct node *n)
 					   "state_dir on that node" });
 }
 
+/* Accounts that the first node lacks are compared with the next one that has some of them */
 static void tables_judge(struct judge *j)
 {
-	const struct node *first = accounts_reference(j->nodes, j->nodes_n);
+	const struct node *first = accounts_reference(j->nodes, j->nodes_n), *second = NULL;
 	json *scope = account_scope_new();
 	bool has_difference = false;
 
 	FOR_EACH_NODE (n, j)
 		account_scope_merge(scope, n->is_recent ? field(n->serving, "scope") : NULL);
+	FOR_EACH_NODE (n, j) {
+		bool lacks_some = false, differs;
+
+		if (first == NULL || n == first || !has_table(first) || !has_table(n))
+			continue;
+		differs = tables_compare(j, first, n, scope, &lacks_some);
+		if (lacks_some && !differs && second != NULL)
+			differs = tables_compare(j, second, n, scope, &lacks_some);
+		else if (lacks_some && !differs)
+			second = n;
+		has_difference |= differs;
+	}
 	FOR_EACH_NODE (n, j)
-		if (first != NULL && n != first && has_table(first) && has_table(n))
-			has_difference |= tables_compare(j, first, n, scope);
-	if (first != NULL && !has_difference && node_has_wrong_accounts(first))
-		lone_report(j, first);
+		if (!has_difference && has_table(n) && node_has_wrong_accounts(n))
+			lone_report(j, n);
 	json_object_put(scope);
 }
 
@@ -146,10 +158,10 @@ static void tables_judge(struct judge *j)
 static bool is_mounted_by_pacemaker(const struct node *n, const char *mount)
 {
 	FOR_EACH_IN (resource, field(n->cib, "mounts")) {
-		const char *directory = field_text(resource, "directory", "");
+		const char *path = field_text(resource, "directory", "");
 
-		if (path_is_below(directory, mount) &&
-		    directory[strlen(mount) + strspn(directory + strlen(mount), "/")] == '\0')
+		if (path_is_below(path, mount) &&
+		    path[strlen(mount) + strspn(path + strlen(mount), "/")] == '\0')
 			return true;
 	}
 	return false;

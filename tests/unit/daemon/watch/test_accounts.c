@@ -187,6 +187,22 @@ static void test_differences(void **state)
 	    "ad\\eve is in the group finance on B, but not on A!");
 }
 
+/* A node has not looked up a group of the directory service that is new to the scope */
+static void test_a_group_that_is_not_looked_up(void **state)
+{
+	json *ours = facts_of(&nodes[0]), *theirs = facts_of(&nodes[0]);
+
+	(void)state;
+	scope_configure("[global]\n[a]\n\tforce group = anna\n");
+	add_text(field(ours, "groups"), "anna", "+7000:bert");
+	assert_string_equal(facts_compare(ours, theirs), "");
+	add_text(field(theirs, "groups"), "anna", NULL);
+	assert_string_equal(facts_compare(ours, theirs),
+			    "B lacks the group anna;bert is in the group anna on A, but not on B!");
+	json_object_put(ours);
+	json_object_put(theirs);
+}
+
 /* What does not fit into the facts is counted, and is no difference */
 static void test_many(void **state)
 {
@@ -295,6 +311,8 @@ static void test_the_changed_node_is_wrong(void **state)
 	EXPECT("01", "0");
 	EXPECT("0", "0");
 	EXPECT("", "");
+	/* After a cold start, no node has searched the directories yet */
+	json_object_object_del(field(scope, "gids"), "3001");
 	EXPECT("01", "0");
 	nodes[0].group = FINANCE GUESTS;
 	EXPECT("0", "");
@@ -358,6 +376,8 @@ static void test_nobody_knows_among_new_nodes(void **state)
 	EXPECT("01", "");
 	w->smbd = SMBD_STARTED;
 	EXPECT("01", "");
+	EXPECT("1", "");
+	EXPECT("01", "");
 }
 
 int main(void)
@@ -365,6 +385,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(test_scope, begin, end),
 		cmocka_unit_test_setup_teardown(test_differences, begin, end),
+		cmocka_unit_test_setup_teardown(test_a_group_that_is_not_looked_up, begin, end),
 		cmocka_unit_test_setup_teardown(test_many, begin, end),
 		cmocka_unit_test_setup_teardown(test_damaged_facts, begin, end),
 		cmocka_unit_test_setup_teardown(test_the_changed_node_is_wrong, begin, end),

@@ -167,7 +167,7 @@ static void accounts_add(struct watch *w)
 	    agreement_judge(w, table, scope,
 			    &(struct account_peers){ add_list(table, "peers"), true, true, true }));
 	json_object_object_del(scope, "users");
-	json_object_object_del(scope, "forced");
+	add_bool(field(scope, "forced"), "root", true);
 	json_object_object_add(w->accounts_json, "scope", scope);
 	json_object_put(table);
 	json_object_put(w->directories_json);
