@@ -125,7 +125,7 @@ def test_takeover(cluster):
     undo(c)
     renamed = TAKE_OVER.replace("FILES", "DATA")
     prepare_by_hand(c, renamed)
-    c.sh(1, re.search("net conf delparm .*'", answer(c, 1, renamed + " --yes", 1)["error"]["text"])[0])
+    c.sh(1, re.search("net conf delparm global '.*?'", answer(c, 1, renamed + " --yes", 1)["error"]["text"])[0])
     answer(c, 1, renamed + " --yes")
     assert c.sh(2, user_sid) == sid
 

@@ -121,6 +121,7 @@ def test_a_pair_is_one_old_server(cluster, has_ssh):
     for k in 1, 2:
         c.sh(k, f"for user in {' '.join(USERS)}; do useradd -M $user; done")
         old_server(c, k)
+    c.sh(2, "smbpasswd -d carl")
     write(c, "[global]\nusername map = /etc/samba/users\n[top]\npath = /clusterfs\nread only = no\n", "/run/more")
     for k in 1, 2:
         write(c, CONF + c.sh(1, "cat /run/more"), k=k)
