@@ -4,8 +4,8 @@
 #include "registry.h"
 
 #include <ctype.h>
+#include <stdio.h>
 #include <stdlib.h>
-#include "lib/monotonic.h"
 #include "takeover.h"
 #include "tools/common/name.h"
 #include "tools/common/run.h"
@@ -19,35 +19,45 @@ void registry_free(struct setup_registry *registry)
 	*registry = (struct setup_registry){ .text = NULL };
 }
 
-/* Each program takes seconds for thousands of shares, so they run side by side. `net conf list` puts [global] first, if
- * there is one (smbconf_reg_get_share_names()). */
-static bool live_read(struct setup_registry *registry)
+static bool effective_read(struct setup_registry *registry, char *why, size_t size)
 {
-	const char *conf = local_cluster_conf();
-	const uint64_t deadline_ms = monotonic_ms() + command_query_ms();
-	struct run list = run_start(run_exec, WORDS("net", "conf", "list", "--configfile", conf));
-	struct run testparm =
-	    run_function(run_exec, (const char *const[])SMB_TESTPARM(conf), command_query_ms());
-	bool is_read;
+	struct run r = run_function(
+	    run_exec, (const char *const[])SMB_TESTPARM(local_cluster_conf()), command_query_ms());
 
-	(void)run_wait(&list, deadline_ms);
-	run_end(&list);
-	registry->text = testparm.output;
-	registry->log = testparm.errors;
-	is_read =
-	    list.failure[0] == '\0' && testparm.failure[0] == '\0' &&
-	    smb_conf_parse(
-		text_format("%s%s", strncmp(list.output, "[global]\n", 9) == 0 ? "" : "[global]\n",
-			    list.output),
-		&registry->own) == 0 &&
-	    smb_conf_parse(text_copy(testparm.output), &registry->effective) == 0;
+	registry->text = r.output;
+	registry->log = r.errors;
+	if (r.failure[0] != '\0')
+		(void)snprintf(why, size, "testparm failed (%s)", r.failure);
+	return r.failure[0] == '\0' &&
+	       smb_conf_parse(text_copy(r.output), &registry->effective) == 0;
+}
+
+/*
+ * `net conf list` puts [global] first, if there is one (smbconf_reg_get_share_names()). testparm waits for it: the first
+ * program that opens a registry initializes it in several transactions (regdb_init()), and a second may fail meanwhile.
+ */
+static bool live_read(struct setup_registry *registry, char *why, size_t size)
+{
+	struct run r = run_function(
+	    run_exec, WORDS("net", "conf", "list", "--configfile", local_cluster_conf()),
+	    command_query_ms());
+	const bool is_read =
+	    r.failure[0] == '\0' &&
+	    smb_conf_parse(text_format("%s%s",
+				       strncmp(r.output, "[global]\n", 9) == 0 ? "" : "[global]\n",
+				       r.output),
+			   &registry->own) == 0 &&
+	    effective_read(registry, why, size);
+
+	if (r.failure[0] != '\0')
+		run_explain(&r, "net conf list", why, size);
 	registry->own_index = samba_index_make(&registry->own);
-	free(list.output);
+	free(r.output);
 	return is_read;
 }
 
 /* The usual cause is a database that waits for a node, or for the data of an earlier cluster on this filesystem */
-static void unreadable_refuse(struct setup *s)
+static void unreadable_refuse(struct setup *s, const char *why)
 {
 	struct run r =
 	    run_function(run_exec, WORDS("cotdb", "health", "--json"), command_query_ms());
@@ -63,21 +73,24 @@ static void unreadable_refuse(struct setup *s)
 			       "its users and shares; then repeat this command. Otherwise see "
 			       "cotdb health");
 	if (s->refusals.n == n_before)
-		setup_refuse(s, "Samba cannot read its registry; see cotdb health, or give a "
-				"longer --timeout if it is only slow");
+		setup_refuse(s,
+			     "Samba cannot read its registry: %s; see cotdb health, or give a "
+			     "longer --timeout if it is only slow",
+			     why);
 	json_object_put(health);
 	free(r.output);
 }
 
 void registry_read(struct setup *s)
 {
+	char why[256] = "its text is not valid";
 	const char *name;
 
 	registry_free(&s->registry);
 	progress_show(s->t, "reading", "the registry", 0, 0);
-	if (!live_read(&s->registry)) {
+	if (!live_read(&s->registry, why, sizeof(why))) {
 		registry_free(&s->registry);
-		unreadable_refuse(s);
+		unreadable_refuse(s, why);
 		return;
 	}
 	name = s->name[0] == '\0' ? registry_setting(s, "netbios name", "") : "";
