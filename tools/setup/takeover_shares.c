@@ -53,6 +53,18 @@ static void home_add(const struct home *home, void *arg)
 	free(key);
 }
 
+/* A share that admits none of today's users belongs where their homes are */
+static void all_homes_add(const struct homes *h)
+{
+	FOR_EACH_MEMBER (user, field(h->table, "users")) {
+		const char *home = field_text(lh_entry_v(user), "home", "");
+		const char *mount = home[0] == '/' ? storage_mount_point(h->s, home) : NULL;
+
+		if (mount != NULL)
+			json_object_object_add(field(h->found, "mounts"), mount, NULL);
+	}
+}
+
 /* In a child, since it looks into filesystems */
 static int homes_print(const void *arg)
 {
@@ -69,6 +81,8 @@ static int homes_print(const void *arg)
 	(void)add_list(h.found, "people");
 	(void)add_list(h.found, "others");
 	homes_find(&h.s->old, h.section, scope, h.table, &h.s->mounts, home_add, &h);
+	if (first_member(field(h.found, "mounts")) == NULL)
+		all_homes_add(&h);
 	return h.table == NULL || fputs(json_object_to_json_string(h.found), stdout) < 0;
 }
 

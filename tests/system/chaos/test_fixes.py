@@ -91,7 +91,7 @@ def _(r):
             ("'s/.share4.$/[other]/' /etc/samba/smb.conf", "share-unusable", "share4: not configured"),
             ("'s,/clusterfs/share3,/tmp,' /etc/samba/smb.conf", "settings-differ", "share3"),
             ("'s/1000000-/1500000-/' /etc/samba/smb.conf", "settings-differ", "1500000"),
-            (f"'s/:{smbd.UID}:/:5001:/' /etc/passwd", "settings-differ", "uid of 1 user"),
+            (f"'s/:{smbd.UID}:/:5001:/' /etc/passwd", "accounts-differ", "1 difference"),
             ("'1a hosts deny = 192.0.2.99' /etc/samba/smb.conf", "settings-differ", "hosts deny"),
             ("'/^.share2.$/a valid users = nobody' /etc/samba/smb.conf", "settings-differ", "share2: the")):
         put_back()
