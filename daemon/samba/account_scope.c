@@ -253,10 +253,21 @@ static bool may_go_on(const struct search *s)
 	return s->entries < ENTRIES_MAX && json_object_array_length(s->queue) < s->most;
 }
 
+/* A new access time would be a write to the share. Without root's rights, as on NFS, O_NOATIME fails (open(2)). */
+static DIR *directory_open(const char *path)
+{
+	const int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOATIME);
+	DIR *directory = fd >= 0 ? fdopendir(fd) : opendir(path);
+
+	if (fd >= 0 && directory == NULL)
+		(void)close(fd);
+	return directory;
+}
+
 static void children_add(struct search *s, const char *parent)
 {
 	const size_t end = s->entries + ENTRIES_EACH;
-	DIR *directory = opendir(parent);
+	DIR *directory = directory_open(parent);
 	const struct dirent *entry;
 	char path[PATH_MAX];
 
