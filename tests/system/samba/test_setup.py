@@ -220,6 +220,10 @@ def test_active_and_passive(cluster):
     c.wait("the other node has the address", lambda: smbd.where(smbd.ADDRESSES[1]) == c.name(3 - active), 90, 0.5)
     assert smbclient(c, smbd.ADDRESSES[1], "ls hello").returncode == 0
     c.online(active, wait=True)
+    # The mount has no stickiness of its own, so without the addresses Pacemaker would move it back
+    assert f"Pacemaker: as a result, move p_fs, which runs on {c.name(3 - active)}" in answer(
+        c, 3 - active, "cotdb setup --undo --dry-run")["plan"]
+    c.standby(active, wait=True)
     undo(c, 3 - active)
     assert "cotdb" not in state(c)[0] and c.run(3 - active, "mountpoint /clusterfs").returncode == 0
 
