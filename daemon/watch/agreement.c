@@ -32,9 +32,10 @@
 #include "lib/status/ask.h"
 
 #define ASK_MS 3000
-#define DISPUTED                                                                                   \
-	"disputed" /* in place of a remembered id, so that a node cannot settle its own while it is alone */
-#define UNSETTLED_MAX 100 /* that are listed; with more, no id counts as settled */
+/* In place of a remembered id, so that a node cannot settle its own while it is alone */
+#define DISPUTED	   "disputed"
+#define UNSETTLED_MAX	   100	/* that are listed; with more, no id counts as settled */
+#define SETTLED_GROUPS_MAX 2000 /* that are listed; the others do not count as settled */
 
 /* ---- the other nodes ---- */
 
@@ -90,6 +91,11 @@ static struct key key_of(bool is_group, const char *name)
 	return key;
 }
 
+static bool is_group_key(const char *key)
+{
+	return strncmp(key, "group ", strlen("group ")) == 0;
+}
+
 /* The ids of a table's users and groups, by key; null: the node lacks the account. With a scope, only its groups. The
  * caller's to put. */
 static json *ids_of(json *table, json *scope)
@@ -136,10 +142,13 @@ static bool is_equal_in(json *a, json *b, const char *key)
 	return json_object_equal(json_object_object_get(a, key), json_object_object_get(b, key));
 }
 
+/* A node publishes all of /etc/group, but remembers only the groups that have counted there */
 static bool is_settled_there(json *agreement, const char *key)
 {
 	return field(agreement, "unsettled") != NULL &&
-	       !json_object_object_get_ex(field(agreement, "unsettled"), key, NULL);
+	       !json_object_object_get_ex(field(agreement, "unsettled"), key, NULL) &&
+	       (!is_group_key(key) ||
+		json_object_object_get_ex(field(agreement, "settled_groups"), key, NULL));
 }
 
 static void difference_judge(const struct account_difference *d, void *arg)
@@ -175,7 +184,7 @@ static void peer_judge(struct judgement *j, json *table, json *scope, json *fact
 
 		if (is_equal_in(j->ours, j->theirs, key))
 			json_object_object_add(j->shared, key, NULL);
-		else if (strncmp(key, "user ", 5) == 0 && j->agreement != NULL &&
+		else if (!is_group_key(key) && j->agreement != NULL &&
 			 field_number(their_table, "omitted", 0) == 0 &&
 			 account_scope_has(scope, "users", key + 5) &&
 			 !json_object_object_get_ex(j->theirs, key, NULL))
@@ -229,6 +238,19 @@ static json *unsettled_find(const struct judgement *j, json *in_scope, bool *dev
 		add_bool(unsettled, key, true);
 	}
 	return unsettled;
+}
+
+/* A set of keys; the caller's to put */
+static json *settled_groups_find(const struct judgement *j)
+{
+	json *settled = json_object_new_object();
+
+	FOR_EACH_MEMBER (m, j->remembered)
+		if (is_group_key(member_name(m)) &&
+		    is_equal_in(j->ours, j->remembered, member_name(m)) &&
+		    json_object_object_length(settled) < SETTLED_GROUPS_MAX)
+			add_bool(settled, member_name(m), true);
+	return settled;
 }
 
 /* ---- the file ---- */
@@ -328,6 +350,7 @@ json *agreement_judge(const struct watch *w, json *table, json *scope,
 			       json_object_object_length(unsettled) <= UNSETTLED_MAX
 				   ? json_object_get(unsettled)
 				   : NULL);
+	json_object_object_add(to, "settled_groups", settled_groups_find(&j));
 	json_object_put(unsettled);
 	json_object_put(memory);
 	json_object_put(in_scope);

@@ -111,6 +111,7 @@ struct setup {
 	enum setup_stage stage;
 	struct setup_owned owned;
 	bool is_cotdb_active;	   /* on this node, at the beginning */
+	bool has_newest_replicas;  /* ... and has those that --undo copies */
 	bool holds_smbd;	   /* until the registry is written */
 	bool may_change_ids;	   /* of files: no smbd runs, or is about to */
 	bool samba_has_persistent; /* persistent handles; false without --continuous */

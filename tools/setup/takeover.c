@@ -75,8 +75,10 @@ void takeover_settings(const struct setup *s, size_t section, struct layout_pair
 		layout_set(pairs, IDMAP_BACKEND, "tdb");
 	if (section == 0 && s->has_old_usershares)
 		layout_set(pairs, USERSHARES, "0");
-	if (section == 0)
+	if (section == 0) {
 		takeover_machine_settings(s, pairs);
+		takeover_shares_record(s, pairs);
+	}
 }
 
 static bool is_single_server(struct setup *s)
@@ -190,28 +192,35 @@ static void obstacles_refuse(struct setup *s, const struct samba_config *all)
 			    s);
 }
 
-/* Each usershare is a file on this node, so clients would find it only while their address is here */
-static void usershares_find(struct setup *s, const struct smb_conf *all)
+void takeover_usershares_list(const struct smb_conf *all, struct texts *names)
 {
 	const struct dirent *entry;
 	DIR *directory = NULL;
 
 	if (strcmp(smb_conf_text(all, 0, USERSHARES, "0"), "0") != 0)
 		directory = opendir(smb_conf_text(all, 0, "usershare path", ""));
-	while (directory != NULL && (entry = readdir(directory)) != NULL) {
-		/* `net usershare add` begins the names of its temporary files with a colon */
-		if (strcmp(entry->d_name, ".") == 0 || strcmp(entry->d_name, "..") == 0 ||
-		    entry->d_name[0] == ':')
-			continue;
-		s->has_old_usershares = true;
-		texts_add(
-		    &s->plan,
-		    "the usershare [%s] is not taken over: it is on one machine; add it later "
-		    "with net conf",
-		    entry->d_name);
-	}
+	/* `net usershare add` begins the names of its temporary files with a colon */
+	while (directory != NULL && (entry = readdir(directory)) != NULL)
+		if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0 &&
+		    entry->d_name[0] != ':')
+			texts_add(names, "%s", entry->d_name);
 	if (directory != NULL)
 		(void)closedir(directory);
+}
+
+/* Each usershare is a file on this node, so clients would find it only while their address is here */
+static void usershares_find(struct setup *s, const struct smb_conf *all)
+{
+	struct texts names = { .n = 0 };
+
+	takeover_usershares_list(all, &names);
+	s->has_old_usershares |= names.n > 0;
+	for (size_t i = 0; i < names.n; i++)
+		texts_add(&s->plan,
+			  "the usershare [%s] is not taken over: it is on one machine; add it "
+			  "later with net conf",
+			  names.text[i]);
+	texts_free(&names);
 }
 
 static void server_take(struct setup *s, const char *path)

@@ -23,12 +23,17 @@ bool takeover_leaves_out(const char *name);
 
 /* Adds the old server's shares to s->share, or says in the plan why not */
 void takeover_shares_read(struct setup *s);
-/* Whether a share has a directory for each client, and some of them are on a local filesystem */
-bool takeover_is_local_per_user(struct setup *s, size_t section);
+/* Adds PER_USER_SETTING, if shares with a directory for each client are taken over */
+void takeover_shares_record(const struct setup *s, struct layout_pairs *pairs);
+/* Whether the take-over that has made this cluster has left out that section of the old server */
+bool takeover_has_left_out(const struct setup *s, const struct smb_conf *cluster, size_t section);
+/* Adds the names of the old server's usershares */
+void takeover_usershares_list(const struct smb_conf *all, struct texts *names);
 
 /* ---- takeover_machine.c: what the old server had on its own machine ---- */
 
-#define NONLOCAL_SETTING "cotdb:nonlocal bind" /* for smbd's agent */
+#define PER_USER_SETTING "cotdb:per-user shares" /* that were taken over; for --undo */
+#define NONLOCAL_SETTING "cotdb:nonlocal bind"	 /* for smbd's agent */
 
 /* Decides about the username map and the interfaces; it needs s->storage and the addresses */
 void takeover_machine_plan(struct setup *s);

@@ -131,7 +131,7 @@ static bool difference_accept(struct proof *p, const struct samba_difference *d)
 	if (strcmp(d->name, "username map") == 0)
 		return text_is(d->after, p->s->map_copy);
 	if (takeover_leaves_out(d->name) || strcmp(d->name, SMB_SID_SETTING) == 0 ||
-	    strcmp(d->name, NONLOCAL_SETTING) == 0 ||
+	    strcmp(d->name, NONLOCAL_SETTING) == 0 || strcmp(d->name, PER_USER_SETTING) == 0 ||
 	    continuous_explains(p->s, d->section, d->name, d->after))
 		return true;
 	if (takeover_is_cluster_change(d))

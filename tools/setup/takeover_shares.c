@@ -193,14 +193,28 @@ static char *per_user_place(struct setup *s, size_t section, char path[PATH_MAX]
 			 path);
 }
 
-bool takeover_is_local_per_user(struct setup *s, size_t section)
+void takeover_shares_record(const struct setup *s, struct layout_pairs *pairs)
 {
-	char path[PATH_MAX];
-	char *why = is_per_user(&s->old, section) ? per_user_place(s, section, path) : NULL;
-	const bool is_local = why != NULL;
+	struct texts names = { .n = 0 };
+	char *list;
 
-	free(why);
-	return is_local;
+	for (const struct setup_share *share = s->share; share < s->share + s->n_shares; share++)
+		if (share->old != 0 && is_per_user(&s->old, share->old))
+			texts_add(&names, "\"%s\"", share->name);
+	list = texts_join(&names, " ");
+	if (names.n > 0)
+		layout_set(pairs, PER_USER_SETTING, list);
+	free(list);
+	texts_free(&names);
+}
+
+/* Why a share of homes was left out may be gone by now, or may have come later. So only the record can tell. */
+bool takeover_has_left_out(const struct setup *s, const struct smb_conf *cluster, size_t section)
+{
+	return samba_section_obstacle(&s->old, section) != NULL ||
+	       (is_per_user(&s->old, section) &&
+		!smb_list_has_exactly(smb_conf_text(cluster, 0, PER_USER_SETTING, ""),
+				      s->old.sections[section].name));
 }
 
 static void share_leave(struct setup *s, size_t section, const char *why, struct texts *left)

@@ -43,15 +43,8 @@ static bool is_dropped(const char *name)
 {
 	return smb_list_has_exactly(
 	    "include copy clustering \"config backend\" \"registry shares\" " SMB_SID_SETTING
-	    " \"" NONLOCAL_SETTING "\"",
+	    " \"" NONLOCAL_SETTING "\" \"" PER_USER_SETTING "\"",
 	    name);
-}
-
-/* Whether the take-over has left out that share of the old server, which the cluster lacks. Any other was deleted since. */
-static bool was_left_out(struct setup *s, size_t section)
-{
-	return samba_section_obstacle(&s->old, section) != NULL ||
-	       takeover_is_local_per_user(s, section);
 }
 
 /* ---- whether anything has changed ---- */
@@ -66,16 +59,30 @@ static bool is_same_map(const struct setup *s, const char *copy)
 	return is_same;
 }
 
+/* The take-over turns usershares off only if there are some */
+static bool has_usershares(const struct setup *s)
+{
+	struct texts names = { .n = 0 };
+	bool has_any;
+
+	takeover_usershares_list(&s->old_all.conf, &names);
+	has_any = names.n > 0;
+	texts_free(&names);
+	return has_any;
+}
+
 static void change_note(const struct samba_difference *d, void *arg)
 {
 	struct way_back *b = arg;
 
 	if (d->section_after == SAMBA_NO_SECTION)
-		b->has_changed |= !was_left_out(b->s, d->section_before);
+		b->has_changed |= !takeover_has_left_out(b->s, b->cluster, d->section_before);
 	else if (d->section_before == SAMBA_NO_SECTION)
 		b->has_changed = true;
 	else if (strcmp(d->name, "username map") == 0)
 		b->has_changed |= !is_same_map(b->s, d->after);
+	else if (strcmp(d->name, USERSHARES) == 0 && !has_usershares(b->s))
+		b->has_changed = true;
 	else
 		b->has_changed |= !is_old_servers(b, d->name) && !is_dropped(d->name) &&
 				  !takeover_is_cluster_change(d);
@@ -126,7 +133,7 @@ static char *text_make(const struct way_back *b)
 	}
 	for (size_t i = 1; i < old->n_sections; i++) {
 		if (samba_index_find(&b->index, old->sections[i].name) != 0 ||
-		    !was_left_out(b->s, i))
+		    !takeover_has_left_out(b->s, b->cluster, i))
 			continue;
 		fprintf(out, "\n[%s]\n", old->sections[i].name);
 		settings_print(b, out, old, i);
@@ -197,7 +204,7 @@ static void omissions_name(const struct way_back *b)
 
 	for (size_t i = 1; i < old->n_sections; i++)
 		if (samba_index_find(&b->index, old->sections[i].name) == 0 &&
-		    !was_left_out(b->s, i))
+		    !takeover_has_left_out(b->s, b->cluster, i))
 			texts_add(b->lost,
 				  "[%s] of the old smb.conf is left out, because the cluster does "
 				  "not have it",
@@ -214,9 +221,8 @@ static void losses_name(const struct way_back *b)
 	if (b->is_member)
 		texts_add(b->lost,
 			  "the membership of %s, its idmap config and its id mappings are not "
-			  "carried back. Its users "
-			  "cannot log in, and after a new join they may get other ids than their "
-			  "files have",
+			  "carried back. Its users cannot log in, and after a new join they may "
+			  "get other ids than their files have",
 			  smb_conf_text(b->cluster, 0, "realm", ""));
 	if (samba_binds_interfaces(b->cluster))
 		texts_add(b->lost, "\"interfaces = %s\" is not carried back: %s",

@@ -4,22 +4,24 @@
  * take-over: with them, deleted users and old passwords would work again. So it gets the cluster's (undo.h).
  *
  * A node copies from its own replicas, after cotdb has stopped, and possibly much later than the others. They are right only
- * if the cluster had been finished, and cotdb was active there to the end. A permanent node attribute says which case it is:
+ * if the cluster had been finished, and cotdb served them there to the end. A permanent node attribute says which case it is:
  *
  *   UNSERVED     the take-over is not finished, so the old server is newer than whatever an earlier cluster has left
  *   a directory  the node's persistent_dir has the newest replicas
  *   OUTDATED     it may not. So does a node that has replicas, but no attribute. It is not restored.
  *
  * Two nodes may have one database, on the shared disk. The node on which --undo runs writes that, and gives the others
- * SHARED before their directory. They leave it alone, since the server may have gone on by the time they are restored.
+ * SHARED and the hashes of those paths before their directory. They leave these alone, since the server may have gone on by the time they are restored.
  */
 #include "config.h"
 #include "undo.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <unistd.h>
 #include "daemon/common/options.h"
+#include "lib/jenkins.h"
 #include "lib/monotonic.h"
 #include "lib/shell_word.h"
 #include "tools/cotdb/health/picture.h"
@@ -28,6 +30,7 @@
 #define OUTDATED  "outdated"
 #define UNSERVED  "unserved"
 #define SHARED	  "shared:"
+#define REGISTRY  "registry.tdb"
 
 static const char *const databases[] = { "share_info.tdb", "group_mapping.tdb",
 					 "account_policy.tdb", "passdb.tdb" };
@@ -61,13 +64,25 @@ static int attribute_set(struct setup *s, const char *node, const char *value)
 	    NULL);
 }
 
+/* A node is also active while it waits for a database whose newest version it lacks */
+static bool has_newest_replicas(json *status)
+{
+	FOR_EACH_IN (database, field(status, "databases"))
+		for (size_t i = 0; i <= COUNT(databases); i++)
+			if (text_is(field_text(database, "name", NULL),
+				    i < COUNT(databases) ? databases[i] : REGISTRY) &&
+			    !text_is(field_text(database, "state", "ok"), "ok"))
+				return false;
+	return field_bool(status, "is_active", false);
+}
+
 /* This node's attribute as it is, or as undo_server_begin() will set it */
 static const char *own_attribute(const struct setup *s)
 {
 	const char *now = attribute_of(s, s->node);
 
 	if (s->stage == SETUP_DONE && s->is_cotdb_active)
-		return persistent_dir(s);
+		return s->has_newest_replicas ? persistent_dir(s) : OUTDATED;
 	if (s->stage == SETUP_DONE && text_is(now, UNSERVED))
 		return OUTDATED;
 	if (now != NULL)
@@ -76,14 +91,10 @@ static const char *own_attribute(const struct setup *s)
 									       : OUTDATED;
 }
 
-/* Whether the old server keeps that database on a shared filesystem, or on one that Pacemaker mounts */
-static bool is_on_shared_disk(const struct setup *s, const char *name)
+/* What stands for a database of the old server after SHARED; the caller frees it */
+static char *database_mark(const char *path)
 {
-	char *path = old_server_database(&s->old_all.conf, name);
-	const bool is_shared = storage_mount_point(s, path) != NULL;
-
-	free(path);
-	return is_shared;
+	return text_format("%08" PRIx32 ":", jenkins_hash(slice_of(path, strlen(path))));
 }
 
 /* Whether this node can reach all databases of its old server */
@@ -100,32 +111,52 @@ static bool has_all_disks(const struct setup *s)
 	return has_all;
 }
 
-static bool writes_shared_disk(const struct setup *s)
+/* The attribute of another node that has the newest replicas; the caller frees it */
+static char *peer_attribute(const struct setup *s)
 {
-	bool has_any = false;
+	struct texts marks = { .n = 0 };
+	char *all, *attribute;
 
-	for (size_t i = 0; s->was_server && i < COUNT(databases); i++)
-		has_any |= is_on_shared_disk(s, databases[i]);
-	return has_any && own_attribute(s)[0] == '/';
+	for (size_t i = 0; s->was_server && own_attribute(s)[0] == '/' && i < COUNT(databases);
+	     i++) {
+		char *path = old_server_database(&s->old_all.conf, databases[i]),
+		     *mark = database_mark(path);
+
+		if (storage_mount_point(s, path) != NULL)
+			texts_add(&marks, "%s", mark);
+		free(mark);
+		free(path);
+	}
+	all = texts_join(&marks, "");
+	attribute = text_format("%s%s%s", marks.n > 0 ? SHARED : "", all, persistent_dir(s));
+	free(all);
+	texts_free(&marks);
+	return attribute;
 }
 
+enum replicas { REPLICAS_IDLE, REPLICAS_BEHIND, REPLICAS_NEWEST };
+
 /* Without this node's daemon, only Pacemaker can say where cotdb runs */
-static bool is_active_on(const struct setup *s, const struct picture *picture, const char *name)
+static enum replicas replicas_of(const struct setup *s, const struct picture *picture,
+				 const char *name)
 {
 	const struct cib_node *node = cib_node_named(s->cib, name);
 
 	FOR_EACH_NODE (n, picture)
-		if (n->status != NULL && text_is(n->name, name))
-			return field_bool(n->status, "is_active", false);
+		if (n->status != NULL && text_is(n->name, name) &&
+		    field_bool(n->status, "is_active", false))
+			return has_newest_replicas(n->status) ? REPLICAS_NEWEST : REPLICAS_BEHIND;
 	return picture->own == NULL && s->owned.cotdb != NULL && strcmp(name, s->node) != 0 &&
-	       cib_node_presence(node) == CIB_NODE_ONLINE &&
-	       cib_history(node, s->owned.cotdb).is_started;
+		       cib_node_presence(node) == CIB_NODE_ONLINE &&
+		       cib_history(node, s->owned.cotdb).is_started
+		   ? REPLICAS_NEWEST
+		   : REPLICAS_IDLE;
 }
 
 /* If cotdb is active nowhere, an interrupted --undo may have stopped it, and its attributes stay */
 int undo_server_begin(struct setup *s)
 {
-	char *theirs = text_format("%s%s", writes_shared_disk(s) ? SHARED : "", persistent_dir(s));
+	char *theirs = peer_attribute(s);
 	struct tool brief = *s->t;
 	bool is_any_active = false;
 	struct picture picture;
@@ -135,14 +166,14 @@ int undo_server_begin(struct setup *s)
 	picture_make(&picture, s->stage == SETUP_DONE ? picture_gather(&brief, false)
 						      : json_object_new_object());
 	for (size_t i = 0; s->stage == SETUP_DONE && i < s->servers.n; i++)
-		is_any_active |= is_active_on(s, &picture, s->servers.text[i]);
+		is_any_active |= replicas_of(s, &picture, s->servers.text[i]) != REPLICAS_IDLE;
 	for (size_t i = 0; code == 0 && s->stage != SETUP_NEW && i < s->servers.n; i++) {
 		const char *node = s->servers.text[i], *now = attribute_of(s, node);
 		const char *value = s->stage == SETUP_HELD ? UNSERVED : OUTDATED;
 
 		if (strcmp(node, s->node) == 0 && s->is_cotdb_active && s->stage == SETUP_DONE)
-			value = persistent_dir(s);
-		else if (is_any_active && is_active_on(s, &picture, node))
+			value = own_attribute(s);
+		else if (is_any_active && replicas_of(s, &picture, node) == REPLICAS_NEWEST)
 			value = theirs;
 		if (is_any_active || now == NULL || text_is(now, UNSERVED))
 			code = attribute_set(s, node, value);
@@ -198,7 +229,7 @@ static int registry_fill(const char *path, void *registry)
 static void copy_read(struct setup *s, const char *directory, struct copy *c)
 {
 	struct content registry;
-	char *failure = replica_read(s, directory, "registry.tdb", &registry);
+	char *failure = replica_read(s, directory, REGISTRY, &registry);
 
 	if (failure == NULL && registry.n == 0)
 		failure = text_format("%s has no registry", directory);
@@ -241,26 +272,35 @@ static bool obstacle_explain(const struct setup *s, const char *attribute, struc
 {
 	if (strcmp(attribute, OUTDATED) == 0)
 		texts_add(to,
-			  "%s was the old server, but keeps the cluster's smb.conf: cotdb is not "
-			  "active there, so it may "
-			  "lack the latest users and shares. Undo a cluster in which it is active; "
-			  "or, to go back with "
-			  "what it has, run this there once the resources are deleted: "
+			  "%s was the old server, but keeps the cluster's smb.conf: cotdb does "
+			  "not serve all databases there, so it may lack the latest users and "
+			  "shares. Undo a cluster in which it does; or, to go back with what it "
+			  "has, run this there once the resources are deleted: "
 			  "crm_attribute --node %s --name " ATTRIBUTE
 			  " --update %s && cotdb setup --local --undo",
 			  s->node, shell_word(s->node).text, shell_word(persistent_dir(s)).text);
 	else if (attribute[0] == '/' && !has_all_disks(s))
 		texts_add(to,
 			  "the old server of %s keeps its users on a filesystem that is not "
-			  "mounted there. Unless "
-			  "the node that has it was that server too, and undoes the cluster, %s "
-			  "keeps the "
-			  "cluster's smb.conf until you move the mount there and run cotdb setup "
-			  "--local --undo",
+			  "mounted there. Unless the node that has it was that server too, and "
+			  "undoes the cluster, %s keeps the cluster's smb.conf until you move "
+			  "the mount there and run cotdb setup --local --undo",
 			  s->node, s->node);
 	else
 		return false;
 	return true;
+}
+
+static void own_status_read(struct setup *s)
+{
+	char *text =
+	    s->stage != SETUP_NEW ? command_output(WORDS("cotdb", "status", "--json")) : NULL;
+	json *answer = text != NULL ? json_tokener_parse(text) : NULL;
+
+	s->is_cotdb_active = text != NULL;
+	s->has_newest_replicas = has_newest_replicas(answer);
+	json_object_put(answer);
+	free(text);
 }
 
 void undo_server_plan(struct setup *s)
@@ -268,7 +308,7 @@ void undo_server_plan(struct setup *s)
 	struct copy c = { .conf = NULL };
 	const char *attribute, *directory;
 
-	s->is_cotdb_active = s->stage != SETUP_NEW && cluster_has_active_cotdb();
+	own_status_read(s);
 	s->was_server = old_server_read(s);
 	storage_read(s);
 	attribute = own_attribute(s);
@@ -294,8 +334,7 @@ void undo_server_plan(struct setup *s)
 	copy_read(s, directory, &c);
 	texts_add(&s->plan,
 		  "%s: copy the users, passwords, groups and share permissions back to its server, "
-		  "and keep "
-		  "the files that this replaces as *.before-undo",
+		  "and keep the files that this replaces as *.before-undo",
 		  s->node);
 	texts_add(&s->plan, "%s: %s", s->node,
 		  c.conf != NULL ? "write a smb.conf with the cluster's settings and shares"
@@ -307,16 +346,19 @@ void undo_server_plan(struct setup *s)
 
 /* ---- copying ---- */
 
-static int databases_hand_back(struct setup *s, const struct copy *c, bool writes_shared)
+static int databases_hand_back(struct setup *s, const struct copy *c, const char *attribute)
 {
 	int code = 0;
 
 	for (size_t i = 0; code == 0 && i < COUNT(databases); i++) {
 		char *path = old_server_database(&s->old_all.conf, databases[i]);
-		const int error = writes_shared || !is_on_shared_disk(s, databases[i])
-				      ? replica_hand_back(&c->contents[i], path)
-				      : 0;
+		char *mark = database_mark(path);
+		const int error =
+		    strstr(attribute, mark) == NULL || storage_mount_point(s, path) == NULL
+			? replica_hand_back(&c->contents[i], path)
+			: 0;
 
+		free(mark);
 		if (error != 0)
 			code = tool_fail(s->t, TOOL_EXIT_FAILED, "cannot write %s: %s", path,
 					 strerror(-error));
@@ -351,7 +393,7 @@ static int copy_back(struct setup *s, const char *attribute)
 	copy_read(s, strchr(attribute, '/'), &c);
 	if (s->refusals.n > 0)
 		code = tool_fail(s->t, TOOL_EXIT_FAILED, "%s", s->refusals.text[0]);
-	else if ((code = databases_hand_back(s, &c, attribute[0] == '/')) == 0 &&
+	else if ((code = databases_hand_back(s, &c, attribute)) == 0 &&
 		 (code = sid_hand_back(s, &c)) == 0)
 		code = local_restore(s, c.conf, kept);
 	copy_free(&c);

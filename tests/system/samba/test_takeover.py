@@ -176,6 +176,10 @@ def test_debians_smb_conf(cluster):
     c.sh(2, "usermod --home /clusterfs/home/bert bert")
     wait_problems(c, 2)
 
+    # With a local home, [homes] would not be taken over now. But it was, so deleting it counts.
+    c.sh(1, "usermod --move-home --home /var/lib/homes/bert bert; net conf delshare homes")
+    assert "[homes] of the old smb.conf is left out" in str(answer(c, 1, "cotdb setup --undo --dry-run")["plan"])
+
 
 @pytest.mark.long
 @pytest.mark.seconds(600)

@@ -4,8 +4,8 @@ import re
 
 import pytest
 
-from setting_up import TAKE_OVER, answer, begin, password_set, prepare_by_hand, refuses, single_server, smbclient, \
-    smbd, ssh_allow, undo, write
+from setting_up import TAKE_OVER, answer, begin, health_problems, password_set, prepare_by_hand, refuses, \
+    single_server, smbclient, smbd, ssh_allow, undo, write
 
 CONF = """# the admin's own words
 [global]
@@ -97,6 +97,20 @@ def test_an_old_server_that_has_missed_changes(cluster, how):
     c.sh(1, "cp /run/whole /var/lib/cotdb/persistent/passdb.tdb.0 && " + command)
     assert c.sh(1, "pdbedit -L | cut -d: -f1 | sort").split() == ["anna", "bert"]
     assert c.sh(1, "cat /etc/samba/smb.conf") == CONF
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
+def test_an_old_server_that_waits_for_a_database(cluster):
+    c = taken_over(cluster)
+    c.standby(1, at=2, wait=True)
+    c.sh(2, "smbpasswd -x anna")
+    c.standby(2, wait=True)
+    c.online(1)
+    c.wait("node1 is active without the newest users",
+           lambda: "database-lost" in health_problems(c, 1) and c.run(1, "cotdb status").returncode == 0, 120, 1)
+    plan = str(answer(c, 1, "cotdb setup --undo --dry-run")["plan"])
+    assert "may lack the latest users" in plan and "copy the users" not in plan
 
 
 @pytest.mark.long

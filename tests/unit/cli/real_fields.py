@@ -57,8 +57,8 @@ def facts(state, cib=None):
 def plain(place):
     """A peer's status is a status, published findings are findings, and some members are named by data"""
     place = re.sub(r"^serving\[\]\.findings\b", "findings", re.sub(r"^peers\[\]", "status", place.lstrip(".")))
-    return re.sub(r"^(files|serving\[\]\.(?:settings|users|groups|scope\.(?:groups|gids|forced)|agreement\.unsettled|"
-                  r"digests\.globals|shares\[\]\.(?:names|paths)))\.[^.]*",
+    return re.sub(r"^(files|serving\[\]\.(?:settings|users|groups|scope\.(?:groups|gids|forced)|"
+                  r"agreement\.(?:unsettled|settled_groups)|digests\.globals|shares\[\]\.(?:names|paths)))\.[^.]*",
                   r"\1.*", place)
 
 

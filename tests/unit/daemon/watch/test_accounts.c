@@ -349,6 +349,17 @@ static void test_the_later_account_is_wrong(void **state)
 	EXPECT("10", "1");
 }
 
+static void test_nobody_knows_when_a_different_group_begins_to_count(void **state)
+{
+	(void)state;
+	nodes[0].group = FINANCE GUESTS "clerks:x:4001:\n";
+	nodes[1].group = FINANCE GUESTS "clerks:x:4002:\n";
+	EXPECT("01", "");
+	scope_configure("[global]\n[b]\n\tvalid users = @clerks\n");
+	EXPECT("01", "");
+	EXPECT("10", "");
+}
+
 static void test_members_count_only_against_a_new_node(void **state)
 {
 	(void)state;
@@ -393,6 +404,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_a_change_while_alone_settles_nothing, begin,
 						end),
 		cmocka_unit_test_setup_teardown(test_the_later_account_is_wrong, begin, end),
+		cmocka_unit_test_setup_teardown(
+		    test_nobody_knows_when_a_different_group_begins_to_count, begin, end),
 		cmocka_unit_test_setup_teardown(test_members_count_only_against_a_new_node, begin,
 						end),
 		cmocka_unit_test_setup_teardown(test_nobody_knows_among_new_nodes, begin, end),
