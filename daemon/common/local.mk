@@ -17,7 +17,7 @@ libcommon_a_SOURCES = \
 	daemon/common/log.c daemon/common/log.h \
 	daemon/common/log_qb.c \
 	daemon/common/loop.c daemon/common/loop.h \
-	daemon/common/options.c daemon/common/options.def daemon/common/options.h \
+	daemon/common/fault.def daemon/common/options.c daemon/common/options.def daemon/common/options.h \
 	daemon/common/options_reload.c daemon/common/options_reload.h \
 	daemon/common/reclock_spec.c daemon/common/reclock_spec.h \
 	daemon/common/saved_file.c daemon/common/saved_file.h \

@@ -8,6 +8,12 @@
 
 const char *const serving_result_names[] = { "unknown", "works", "fails" };
 const char *const serving_impact_names[] = { "all", "transient", "some", "none" };
+const char *const serving_stops_names[] = { "connected", "logins", "some", "nobody" };
+
+const struct serving_effect serving_effects[] = {
+#define FAULT(name, stops, course, impact) { STOPS_##stops, COURSE_##course, IMPACT_##impact },
+#include "fault.def"
+};
 
 static void text_drop(struct serving_text *t)
 {
@@ -76,21 +82,39 @@ void serving_tests_write(const struct serving_tests *t, struct writer *w)
 {
 	writer_u32(w, (uint32_t)t->n);
 	for (size_t i = 0; i < t->n; i++) {
-		uint8_t one[SERVING_NAME_SIZE + SERVING_WHY_SIZE + 12];
+		uint8_t one[SERVING_NAME_SIZE + SERVING_WHY_SIZE + 14];
 		struct writer inner = writer_of(one, sizeof(one));
 
 		writer_text(&inner, t->list[i].name);
 		writer_text(&inner, t->list[i].why);
 		writer_u8(&inner, (uint8_t)t->list[i].result);
 		writer_u8(&inner, t->list[i].is_shared);
-		writer_u8(&inner, (uint8_t)t->list[i].impact);
+		writer_u8(&inner, (uint8_t)t->list[i].effect.impact);
+		writer_u8(&inner, (uint8_t)t->list[i].effect.stops);
+		writer_u8(&inner, (uint8_t)t->list[i].effect.course);
 		writer_block(w, one, inner.len);
 	}
 }
 
+/* Release 0.5 sends only the impact, and 0.4 not even that */
+static struct serving_effect effect_read(struct cursor *c)
+{
+	static const enum serving_fault by_impact[] = { FAULT_STORAGE, FAULT_STORAGE_RECOVERING,
+							FAULT_SOME_SHARES, FAULT_OPTIONAL_SHARES };
+	uint8_t impact, stops, course;
+
+	if (cursor_u8(c, &impact) || impact > IMPACT_NONE)
+		return serving_effects[FAULT_STORAGE];
+	if (cursor_u8(c, &stops) || cursor_u8(c, &course) || stops > STOPS_NOBODY ||
+	    course > COURSE_FOLLOWS)
+		return serving_effects[by_impact[impact]];
+	return (struct serving_effect){ (enum serving_stops)stops, (enum serving_course)course,
+					(enum serving_impact)impact };
+}
+
 static bool test_read(struct cursor *c, struct serving_test *t)
 {
-	uint8_t result, is_shared, impact;
+	uint8_t result, is_shared;
 	struct cursor inner;
 	struct slice one;
 
@@ -103,16 +127,16 @@ static bool test_read(struct cursor *c, struct serving_test *t)
 		return false;
 	t->result = result <= SERVING_FAILS ? (enum serving_result)result : SERVING_UNKNOWN;
 	t->is_shared = is_shared != 0;
-	t->impact = cursor_u8(&inner, &impact) == 0 && impact <= IMPACT_NONE
-			? (enum serving_impact)impact
-			: IMPACT_ALL;
+	t->effect = effect_read(&inner);
 	return true;
 }
 
 static bool is_same(const struct serving_test *a, const struct serving_test *b)
 {
 	return strcmp(a->name, b->name) == 0 && strcmp(a->why, b->why) == 0 &&
-	       a->result == b->result && a->impact == b->impact && a->is_shared == b->is_shared;
+	       a->result == b->result && a->effect.impact == b->effect.impact &&
+	       a->effect.stops == b->effect.stops && a->effect.course == b->effect.course &&
+	       a->is_shared == b->is_shared;
 }
 
 int serving_tests_read(struct serving_tests *t, struct cursor *c)

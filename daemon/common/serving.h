@@ -59,24 +59,47 @@ void serving_facts_free(struct serving_facts *f);
 
 enum serving_result { SERVING_UNKNOWN, SERVING_WORKS, SERVING_FAILS };
 
-/* What a failed test means for the node's users, the worst first. Release 0.4 sends none, which counts as the first. */
+/* Whom a fault stops. A move resets the connected users, so it may hurt more than a fault that leaves them working. */
+enum serving_stops { STOPS_CONNECTED, STOPS_LOGINS, STOPS_SOME, STOPS_NOBODY };
+
+enum serving_course {
+	COURSE_LASTS,	/* until somebody mends it */
+	COURSE_ENDS,	/* by itself, as a rule */
+	COURSE_FOLLOWS, /* the clients, to whichever node they use */
+};
+
+/* What a new client gets, the worst first; nodes are compared by this. Release 0.4 sends none, which counts as the first. */
 enum serving_impact {
 	IMPACT_ALL,	  /* nobody gets in */
 	IMPACT_TRANSIENT, /* the same, but such a fault tends to end by itself */
-	IMPACT_SOME,	  /* other shares work */
+	IMPACT_SOME,	  /* other shares work, or other users get in */
 	IMPACT_NONE,	  /* only optional shares are affected */
 };
 
+struct serving_effect {
+	enum serving_stops stops;
+	enum serving_course course;
+	enum serving_impact impact;
+};
+
+enum serving_fault {
+#define FAULT(name, ...) FAULT_##name,
+#include "fault.def"
+};
+/* By enum serving_fault */
+extern const struct serving_effect serving_effects[];
+
 /* The names that the facts use */
 extern const char *const serving_result_names[SERVING_FAILS + 1];
+extern const char *const serving_stops_names[STOPS_NOBODY + 1];
 extern const char *const serving_impact_names[IMPACT_NONE + 1];
 
 struct serving_test {
 	char name[SERVING_NAME_SIZE]; /* a mount point, or one of the above */
 	char why[SERVING_WHY_SIZE];   /* why it fails: "does not answer" */
 	enum serving_result result;
-	enum serving_impact impact;
-	bool is_shared; /* a shared filesystem is mounted there */
+	struct serving_effect effect; /* if it fails */
+	bool is_shared;		      /* a shared filesystem is mounted there */
 };
 
 /* Empty: smbd does not run on that node, or nothing is known */
@@ -85,8 +108,8 @@ struct serving_tests {
 	size_t n;
 };
 
-#define SERVING_TESTS_BYTES (4 + SERVING_TESTS_MAX * (SERVING_NAME_SIZE + SERVING_WHY_SIZE + 16))
-/* u32 n, n x block (text name, text why, u8 result, u8 is_shared, u8 impact) */
+#define SERVING_TESTS_BYTES (4 + SERVING_TESTS_MAX * (SERVING_NAME_SIZE + SERVING_WHY_SIZE + 18))
+/* u32 n, n x block (text name, text why, u8 result, u8 is_shared, u8 impact, u8 stops, u8 course) */
 void serving_tests_write(const struct serving_tests *t, struct writer *w);
 /* Replaces *t; the caller frees its list. 1: the tests have changed; 0: they have not; -EBADMSG or -ENOMEM: *t is
  * unchanged */

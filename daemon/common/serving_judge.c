@@ -12,14 +12,25 @@
 #include <stdio.h>
 #include <string.h>
 
+enum serving_cure serving_cure(struct serving_effect effect)
+{
+	if (effect.stops == STOPS_NOBODY)
+		return CURE_NEVER;
+	if (effect.course == COURSE_FOLLOWS)
+		return CURE_IF_IDLE;
+	if (effect.stops == STOPS_CONNECTED && effect.course == COURSE_LASTS)
+		return CURE_AT_ONCE;
+	return effect.impact == IMPACT_SOME ? CURE_LATE : CURE_SOON;
+}
+
 static bool is_fault(const struct serving_test *t)
 {
-	return t->result == SERVING_FAILS && t->impact != IMPACT_NONE;
+	return t->result == SERVING_FAILS && t->effect.impact != IMPACT_NONE;
 }
 
 static bool is_worse(const struct serving_test *t, const struct serving_test *than)
 {
-	return is_fault(t) && (than == NULL || t->impact < than->impact);
+	return is_fault(t) && (than == NULL || t->effect.impact < than->effect.impact);
 }
 
 /* The tests are sorted by name, so a mount's fault comes before its effects */
@@ -37,7 +48,7 @@ static bool admits_nobody(const struct serving_node *n)
 {
 	const struct serving_test *fault = serving_fault(&n->tests);
 
-	return fault != NULL && fault->impact < IMPACT_SOME;
+	return fault != NULL && fault->effect.impact < IMPACT_SOME;
 }
 
 static enum serving_extent extent_of(const struct serving_node *n)
@@ -65,9 +76,20 @@ static enum serving_result result_of(const struct serving_node *n, const char *n
 	return found != NULL ? found->result : SERVING_UNKNOWN;
 }
 
+static bool has_fault_cured(const struct serving_node *n, enum serving_cure cure)
+{
+	for (size_t i = 0; i < n->tests.n; i++)
+		if (is_fault(&n->tests.list[i]) && serving_cure(n->tests.list[i].effect) == cure)
+			return true;
+	return false;
+}
+
 static bool is_no_worse(const struct serving_node *other, const struct serving_node *n)
 {
 	if (other == n || other->role != ROLE_SERVER || other->tests.n == 0)
+		return false;
+	/* Users who still work here would find no room on a node that is full */
+	if (has_fault_cured(other, CURE_IF_IDLE) && !has_fault_cured(n, CURE_AT_ONCE))
 		return false;
 	if (admits_nobody(n) && !admits_nobody(other))
 		return true;
@@ -80,7 +102,9 @@ static bool is_no_worse(const struct serving_node *other, const struct serving_n
 
 struct serving_verdict serving_judge(const struct serving_picture *p, const struct serving_node *n)
 {
-	struct serving_verdict v = { .extent = extent_of(n), .fault = serving_fault(&n->tests) };
+	struct serving_verdict v = { .extent = extent_of(n),
+				     .fault = serving_fault(&n->tests),
+				     .cure = CURE_NEVER };
 
 	for (const struct serving_node *other = p->node; other < p->node + p->n; other++) {
 		if (!is_no_worse(other, n))
@@ -88,10 +112,15 @@ struct serving_verdict serving_judge(const struct serving_picture *p, const stru
 		v.has_substitute = true;
 		if (extent_of(other) < SERVES_SOME)
 			continue;
-		for (size_t i = 0; i < n->tests.n; i++)
-			if (is_worse(&n->tests.list[i], v.avoidable) &&
-			    result_of(other, n->tests.list[i].name) == SERVING_WORKS)
-				v.avoidable = &n->tests.list[i];
+		for (const struct serving_test *t = n->tests.list; t < n->tests.list + n->tests.n;
+		     t++) {
+			if (!is_fault(t) || result_of(other, t->name) != SERVING_WORKS)
+				continue;
+			if (is_worse(t, v.avoidable))
+				v.avoidable = t;
+			if (serving_cure(t->effect) < v.cure)
+				v.cure = serving_cure(t->effect);
+		}
 	}
 	return v;
 }

@@ -31,13 +31,24 @@ enum serving_extent {
 	SERVES_ALL,
 };
 
+/* How soon an address moves for a fault, the soonest first. address_serving.c has the times. */
+enum serving_cure {
+	CURE_AT_ONCE, /* its clients have nothing to lose */
+	CURE_SOON,    /* nobody gets in, but the connected users work, or will again */
+	CURE_LATE,    /* only some users are stopped */
+	CURE_IF_IDLE, /* a move would not help the connected users */
+	CURE_NEVER,
+};
+enum serving_cure serving_cure(struct serving_effect effect);
+
 /* The tests are lent by the picture; NULL: there is none. Those with IMPACT_NONE are no faults. */
 struct serving_verdict {
 	enum serving_extent extent;
 	const struct serving_test *fault; /* the worst */
 	/* The worst fault that a better server does not have */
 	const struct serving_test *avoidable;
-	bool has_substitute; /* another server is no worse */
+	enum serving_cure cure; /* the soonest of all such faults */
+	bool has_substitute;	/* another server is no worse */
 };
 
 /* n: one of the picture's nodes */

@@ -81,6 +81,7 @@ json *admission_json(const struct watch *w, const struct admission *a)
 		[ADMISSION_OK] = "ok",
 		[ADMISSION_HANGS] = "hangs",
 		[ADMISSION_FAILED] = "failed",
+		[ADMISSION_FULL] = "full",
 		[ADMISSION_NO_WINBINDD] = "no-winbindd",
 		[ADMISSION_UNTRUSTED] = "untrusted",
 		[ADMISSION_NO_ID] = "no-id",

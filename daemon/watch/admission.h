@@ -17,7 +17,7 @@
 #include "lib/smbd/listen.h"
 #include "lib/smbd/tree_connect.h"
 
-/* The next tick makes it 7 s. With PROBE_HANG_MS and SERVING_GRACE_MS, an address then moves within 30 s. */
+/* The next tick makes it 7 s */
 #define ADMISSION_EVERY_MS 6500U
 #define CONNECT_PROBES_MAX 32U
 
@@ -30,6 +30,7 @@ enum admission_state {
 	/* The rest are faults */
 	ADMISSION_HANGS,
 	ADMISSION_FAILED,
+	ADMISSION_FULL,
 	ADMISSION_NO_WINBINDD,
 	ADMISSION_UNTRUSTED,
 	ADMISSION_NO_ID, /* from here on, the controller works */
@@ -82,7 +83,7 @@ struct connect_test {
 };
 
 void connect_settle(struct watch *w);
-enum serving_impact connect_impact(const struct watch *w);
+enum serving_fault connect_fault(const struct watch *w);
 /* In a job; arg: the watch */
 int connect_probe_run(void *arg);
 /* The section with the settings of IPC$ */
@@ -109,7 +110,7 @@ struct domain_test {
 bool domain_is_member(const struct watch *w);
 void domain_settle(struct watch *w);
 enum serving_result domain_result(const struct watch *w);
-enum serving_impact domain_impact(const struct watch *w);
+enum serving_fault domain_fault(const struct watch *w);
 /* In a job; arg: the watch */
 int domain_probe_run(void *arg);
 

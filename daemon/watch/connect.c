@@ -103,19 +103,15 @@ static bool modules_differ(const struct watch *w)
 	return false;
 }
 
-/* smbd may wait for a mount, which vfs_fileid examines, or for winbindd. Their own tests say how bad that is. */
-enum serving_impact connect_impact(const struct watch *w)
+/* If smbd waits for a mount that stops the connected users too, that mount's own test says so */
+enum serving_fault connect_fault(const struct watch *w)
 {
 	enum admission_state state = w->connect.admission.result.state;
 
-	if (state == ADMISSION_FAILED && w->connect.last.reached == SMB_STEP_TREE &&
-	    modules_differ(w))
-		return IMPACT_SOME;
-	if (state != ADMISSION_HANGS)
-		return IMPACT_ALL;
-	TAILQ_EACH (s, &w->storages, link)
-		if (ms_since(w->now_ms, s->progress_ms) >= PROBE_SLOW_MS)
-			return IMPACT_TRANSIENT;
-	return w->other_mounts.hangs || admission_has_fault(&w->domain.admission) ? IMPACT_TRANSIENT
-										  : IMPACT_ALL;
+	if (state == ADMISSION_FULL)
+		return FAULT_FULL;
+	return state == ADMISSION_FAILED && w->connect.last.reached == SMB_STEP_TREE &&
+		       modules_differ(w)
+		   ? FAULT_SOME_SHARES
+		   : FAULT_CONNECT;
 }

@@ -4,10 +4,12 @@
 #include "watch.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
 #include "lib/fd.h"
+#include "lib/smbd/process.h"
 #include "lib/smbd/smb2.h"
 
 #define WAYS_MAX 8U
@@ -160,6 +162,24 @@ static bool denial_is_configured(const struct watch *w, const struct connect_rep
 	return r->denied > r->passed;
 }
 
+/* A full smbd closes each new connection, and serves the old ones (smbd_accept_connection(), source3/smbd/server.c). Its
+ * helpers are counted here too, which makes up for a client that has just left. */
+static void fullness_note(const struct watch *w, struct connect_report *r)
+{
+	const long limit = strtol(smb_conf_text(&w->conf, 0, "max smbd processes", "0"), NULL, 10);
+	struct process_list children = { .n = 0 };
+	struct process smbd;
+
+	if (r->result.state == ADMISSION_FAILED && r->reached <= SMB_STEP_NEGOTIATE && limit > 0 &&
+	    process_find(admission_daemon(w, "smbd"), &smbd) &&
+	    process_descendants(&smbd, &children) == 0 && children.n >= (size_t)limit) {
+		r->result.state = ADMISSION_FULL;
+		(void)snprintf(r->result.why, sizeof(r->result.why),
+			       "smbd is full (max smbd processes = %ld)", limit);
+	}
+	process_list_free(&children);
+}
+
 int connect_probe_run(void *arg)
 {
 	const struct watch *w = arg;
@@ -172,5 +192,6 @@ int connect_probe_run(void *arg)
 		if (!way_try(w, &r))
 			way_find(w, &r);
 	}
+	fullness_note(w, &r);
 	return fd_write(STDOUT_FILENO, &r, sizeof(r));
 }

@@ -116,8 +116,7 @@ enum serving_result domain_result(const struct watch *w)
 	return result == SERVING_WORKS && w->domain.is_common ? SERVING_UNKNOWN : result;
 }
 
-/* Connected users go on working. So without the domain, a node is still better than one that has also lost its storage. */
-enum serving_impact domain_impact(const struct watch *w)
+enum serving_fault domain_fault(const struct watch *w)
 {
-	return w->domain.is_common ? IMPACT_SOME : IMPACT_ALL;
+	return w->domain.is_common ? FAULT_DOMAIN_EVERYWHERE : FAULT_DOMAIN;
 }

@@ -38,7 +38,6 @@ static int mount_ask(const struct watch *w, const struct mount *m)
 {
 	struct awaited_mount note = { .shares = 0 };
 	bool needs_statfs = false, hits_any = false, spares_any = false;
-	bool may_recover = strstr(m->type, "gluster") != NULL || strstr(m->type, "ceph") != NULL;
 	struct statfs fs;
 	struct stat st;
 
@@ -47,11 +46,9 @@ static int mount_ask(const struct watch *w, const struct mount *m)
 					share_fileid_reads_mounts(&w->conf, s->section);
 		const bool asks = is_allowed || asks_all(w, s);
 
-		if (s->storage != NULL && strcmp(s->storage->directory, m->directory) == 0) {
-			/* Its own test says whether the addresses must leave sooner */
-			may_recover = true;
+		/* The mount's own test covers these */
+		if (s->storage != NULL && strcmp(s->storage->directory, m->directory) == 0)
 			continue;
-		}
 		needs_statfs |= is_allowed;
 		hits_any |= asks && !share_is_optional(s);
 		spares_any |= !asks && !share_is_optional(s) && share_may_work(w, s);
@@ -61,10 +58,9 @@ static int mount_ask(const struct watch *w, const struct mount *m)
 	}
 	if (note.shares == 0)
 		return 0;
-	note.impact = !hits_any	    ? IMPACT_NONE
-		      : spares_any  ? IMPACT_SOME
-		      : may_recover ? IMPACT_TRANSIENT
-				    : IMPACT_ALL;
+	note.fault = !hits_any	  ? FAULT_OPTIONAL_SHARES
+		     : spares_any ? FAULT_SOME_SHARES
+				  : FAULT_OTHER_MOUNT;
 	(void)snprintf(note.mount, sizeof(note.mount), "%s", m->directory);
 	if (pwrite(STDOUT_FILENO, &note, sizeof(note), 0) != sizeof(note))
 		return 1;

@@ -140,7 +140,8 @@ static json *tests_json(const struct watch *w)
 		add_text(to, "name", t->name);
 		add_text(to, "result", serving_result_names[t->result]);
 		add_text(to, "why", fails ? t->why : NULL);
-		add_text(to, "impact", fails ? serving_impact_names[t->impact] : NULL);
+		add_text(to, "impact", fails ? serving_impact_names[t->effect.impact] : NULL);
+		add_text(to, "stops", fails ? serving_stops_names[t->effect.stops] : NULL);
 		json_object_array_add(all, to);
 	}
 	return all;

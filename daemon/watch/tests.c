@@ -18,15 +18,17 @@ bool socket_is_there(const struct watch *w)
 }
 
 static void test_add(struct serving_tests *t, const char *name, enum serving_result result,
-		     const char *why, enum serving_impact impact, bool is_shared)
+		     const char *why, enum serving_fault fault, bool is_shared)
 {
 	struct serving_test *one = &t->list[t->n];
 
 	if (t->n == SERVING_TESTS_MAX || strlen(name) >= sizeof(one->name))
 		return;
-	*one = (struct serving_test){ .result = result,
-				      .impact = result == SERVING_FAILS ? impact : IMPACT_ALL,
-				      .is_shared = is_shared };
+	*one = (struct serving_test){
+		.result = result,
+		.effect = serving_effects[result == SERVING_FAILS ? fault : FAULT_STORAGE],
+		.is_shared = is_shared
+	};
 	(void)snprintf(one->name, sizeof(one->name), "%s", name);
 	(void)snprintf(one->why, sizeof(one->why), "%s", result == SERVING_FAILS ? why : "");
 	t->n++;
@@ -104,18 +106,17 @@ bool share_may_work(const struct watch *w, const struct share *s)
 	       strcasecmp(w->conf.sections[s->section].name, "print$") != 0;
 }
 
-/* The impact of that storage's fault */
-static enum serving_impact impact_of(const struct storage *s, const struct tally *n)
+static enum serving_fault storage_fault(const struct storage *s, const struct tally *n)
 {
 	const struct share *share = s->first;
 
 	while (share != NULL && share_is_optional(share))
 		share = share->next;
 	if (share == NULL && s->first != NULL)
-		return IMPACT_NONE;
+		return FAULT_OPTIONAL_SHARES;
 	if (n->working > 0)
-		return IMPACT_SOME;
-	return may_recover(s) ? IMPACT_TRANSIENT : IMPACT_ALL;
+		return FAULT_SOME_SHARES;
+	return may_recover(s) ? FAULT_STORAGE_RECOVERING : FAULT_STORAGE;
 }
 
 /* Adds the test only if its result is the wanted one */
@@ -136,7 +137,7 @@ static void storage_test_add(const struct watch *w, const struct storage *s, con
 	else if (why != NULL && (!is_absent(s) || is_expected(w, s) || !n->has_directory))
 		result = SERVING_FAILS;
 	if (result == wanted)
-		test_add(t, s->directory, result, why, impact_of(s, n), s->is_shared);
+		test_add(t, s->directory, result, why, storage_fault(s, n), s->is_shared);
 }
 
 static void admission_tests_add(const struct watch *w, struct serving_tests *t)
@@ -145,13 +146,12 @@ static void admission_tests_add(const struct watch *w, struct serving_tests *t)
 
 	if (connect->result.state != ADMISSION_UNCHECKED)
 		test_add(t, SERVING_CONNECT, admission_test(w, connect), connect->result.why,
-			 connect_impact(w), false);
+			 connect_fault(w), false);
 	if (domain_is_member(w) && domain->result.state != ADMISSION_UNCHECKED)
-		test_add(t, SERVING_DOMAIN, domain_result(w), domain->result.why, domain_impact(w),
+		test_add(t, SERVING_DOMAIN, domain_result(w), domain->result.why, domain_fault(w),
 			 false);
 }
 
-/* A node with the wrong accounts is still better than one that admits nobody */
 static void accounts_test_add(const struct watch *w, struct serving_tests *t)
 {
 	const char *name = field_text(w->accounts_json, "agreement.result", "");
@@ -161,7 +161,7 @@ static void accounts_test_add(const struct watch *w, struct serving_tests *t)
 		result--;
 	if (w->accounts_json != NULL || w->accounts.error[0] == '\0')
 		test_add(t, SERVING_ACCOUNTS, result, "its Unix accounts differ from the cluster's",
-			 IMPACT_SOME, false);
+			 FAULT_ACCOUNTS, false);
 }
 
 static int test_compare(const void *a, const void *b)
@@ -188,16 +188,16 @@ void report_tests(const struct watch *w, struct serving_tests *t)
 		n.all++;
 	}
 	test_add(t, SERVING_SOCKET, socket_is_there(w) ? SERVING_WORKS : SERVING_FAILS,
-		 "cotdb's socket is missing", IMPACT_ALL, false);
+		 "cotdb's socket is missing", FAULT_SOCKET, false);
 	if (w->other_mounts.are_asked)
 		test_add(t, "other-mounts", w->other_mounts.hangs ? SERVING_FAILS : SERVING_WORKS,
 			 "smbd waits for a mount other than the share's own",
-			 w->other_mounts.awaited.impact, false);
+			 w->other_mounts.awaited.fault, false);
 	test_add(t, SERVING_SHARES,
 		 n.of[STATE_OK] > 0			     ? SERVING_WORKS
 		 : n.all > 0 && n.of[STATE_MISSING] == n.all ? SERVING_FAILS
 							     : SERVING_UNKNOWN,
-		 "no share has its directory", IMPACT_ALL, false);
+		 "no share has its directory", FAULT_STORAGE, false);
 	admission_tests_add(w, t);
 	accounts_test_add(w, t);
 	for (size_t i = 0; i < sizeof(order) / sizeof(order[0]); i++)

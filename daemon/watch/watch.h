@@ -109,7 +109,7 @@ struct storage {
 struct awaited_mount {
 	char mount[SERVING_NAME_SIZE], share[104]; /* share: the first one that waits */
 	size_t shares;
-	enum serving_impact impact;
+	enum serving_fault fault;
 };
 
 struct other_mounts {

@@ -33,9 +33,11 @@ struct address_link {
 struct address_serving {
 	bool is_given_up; /* Pacemaker is to keep the address off this node */
 	bool is_unwanted; /* no other node has taken it */
+	bool is_idle;	  /* the caller has found it here, without an SMB connection */
 	/* Since when; 0: it is not so */
-	uint64_t avoidable_ms[IMPACT_NONE]; /* a host is free of a fault of at least that impact */
-	uint64_t needless_ms;		    /* there is no reason to leave it to a host */
+	uint64_t avoidable_ms
+	    [CURE_NEVER];     /* a host is free of a fault with that cure, or a sooner one */
+	uint64_t needless_ms; /* there is no reason to leave it to a host */
 
 	bool is_leaving;   /* the last node that had it has given up addresses */
 	uint32_t holder;   /* that node */
@@ -94,7 +96,7 @@ struct book_node {
 	uint64_t last_report_ms;
 	/* How this node compares with that one; private to address_serving.c */
 	bool is_substitute;
-	enum serving_impact avoidable;
+	enum serving_cure cure;
 };
 
 struct address_book {

@@ -47,11 +47,11 @@ bool book_has_fault_elsewhere(const struct address_book *b)
 	return false;
 }
 
-static bool accounts_are(const struct book_node *n, enum serving_result result)
+static bool has_wrong_accounts(const struct book_node *n)
 {
 	const struct serving_test *t = serving_test_find(&n->tests, SERVING_ACCOUNTS);
 
-	return t != NULL && t->result == result;
+	return t != NULL && t->result == SERVING_FAILS;
 }
 
 static void host_compare(const struct address_book *b, struct book_node *host, uint64_t now_ms)
@@ -65,22 +65,18 @@ static void host_compare(const struct address_book *b, struct book_node *host, u
 	struct serving_verdict v = serving_judge(&(struct serving_picture){ pair, 2 }, pair);
 
 	host->is_substitute = v.has_substitute;
-	host->avoidable = v.avoidable != NULL ? v.avoidable->impact : IMPACT_NONE;
-	/* Its users can work, but with rights that are not theirs */
-	if (v.avoidable != NULL && accounts_are(&b->own, SERVING_FAILS) &&
-	    accounts_are(host, SERVING_WORKS))
-		host->avoidable = IMPACT_ALL;
+	host->cure = v.cure;
 }
 
 struct hosts {
 	bool has_any, has_substitute;
-	enum serving_impact avoidable;
+	enum serving_cure cure;
 };
 
 static struct hosts hosts_of(const struct address_book *b, const struct book_address *a,
 			     const uint32_t *others, size_t n_others)
 {
-	struct hosts h = { false, false, IMPACT_NONE };
+	struct hosts h = { false, false, CURE_NEVER };
 
 	for (size_t i = 0; i < n_others; i++) {
 		const struct book_node *n = book_node_find(b, others[i]);
@@ -90,8 +86,8 @@ static struct hosts hosts_of(const struct address_book *b, const struct book_add
 			continue;
 		h.has_any = true;
 		h.has_substitute |= n->is_substitute;
-		if (n->avoidable < h.avoidable)
-			h.avoidable = n->avoidable;
+		if (n->cure < h.cure)
+			h.cure = n->cure;
 	}
 	return h;
 }
@@ -131,20 +127,35 @@ static void move_note(const struct address_book *b, struct book_address *a, uint
 	s->is_leaving = n != NULL && n->has_given_up;
 }
 
-/* How long a fault is tolerated. The grace period exceeds the spread with which nodes notice a stall, or its end. A
- * move also resets the clients that could go on working, so those are spared a second one for a while; but not for long
- * if nobody gets in. A node with the wrong accounts is not to get an address at all. */
+/*
+ * How long a fault is tolerated. The grace period exceeds the spread with which nodes notice a stall, or its end.
+ *
+ *                   with clients            after a recent move     idle     idle, after a recent move
+ *   CURE_AT_ONCE    grace                   grace                   grace    grace
+ *   CURE_SOON       share_fault_delay       three times that        grace    share_fault_delay
+ *   CURE_LATE       share_fault_delay       never                   grace    share_fault_delay
+ *   CURE_IF_IDLE    never                   never                   grace    share_fault_delay
+ *
+ * A node with the wrong accounts is not to get an address at all.
+ */
 static uint64_t fault_delay_ms(const struct address_book *b, const struct book_address *a,
-			       enum serving_impact impact, uint64_t delay_ms, uint64_t now_ms)
+			       enum serving_cure cure, uint64_t delay_ms, uint64_t now_ms)
 {
-	if (!a->is_here && accounts_are(&b->own, SERVING_FAILS))
+	bool is_recent;
+
+	if (!a->is_here && has_wrong_accounts(&b->own))
 		return 0;
-	if (impact == IMPACT_ALL || delay_ms < SERVING_GRACE_MS)
+	if (cure == CURE_AT_ONCE)
+		return SERVING_GRACE_MS;
+	if (delay_ms < SERVING_GRACE_MS)
 		delay_ms = SERVING_GRACE_MS;
-	if (impact != IMPACT_ALL && a->pnn == b->self && a->serving.moved_ms != 0 &&
-	    now_ms - a->serving.moved_ms < SERVING_CALM_TIMES * delay_ms)
-		return impact == IMPACT_SOME ? UINT64_MAX : SERVING_AGAIN_TIMES * delay_ms;
-	return delay_ms;
+	is_recent = a->pnn == b->self && a->serving.moved_ms != 0 &&
+		    now_ms - a->serving.moved_ms < SERVING_CALM_TIMES * delay_ms;
+	if (a->serving.is_idle)
+		return is_recent ? delay_ms : SERVING_GRACE_MS;
+	if (cure == CURE_IF_IDLE || (cure == CURE_LATE && is_recent))
+		return UINT64_MAX;
+	return is_recent ? SERVING_AGAIN_TIMES * delay_ms : delay_ms;
 }
 
 /* Whether a condition has held for for_ms. Keeps *since_ms up to date. */
@@ -167,8 +178,8 @@ static void address_settle(struct address_book *b, struct book_address *a, bool 
 	    has_lasted(&s->needless_ms, !has_reason, is_needed ? 0 : SERVING_HOLD_MS, now_ms);
 	bool gives_up = false;
 
-	for (enum serving_impact i = IMPACT_ALL; i < IMPACT_NONE; i++)
-		gives_up |= has_lasted(&s->avoidable_ms[i], has_reason && h.avoidable <= i,
+	for (enum serving_cure i = CURE_AT_ONCE; i < CURE_NEVER; i++)
+		gives_up |= has_lasted(&s->avoidable_ms[i], has_reason && h.cure <= i,
 				       fault_delay_ms(b, a, i, delay_ms, now_ms), now_ms);
 	if (s->is_given_up ? takes_back : gives_up) {
 		s->is_given_up = !s->is_given_up;

@@ -212,6 +212,8 @@ static void serving_settle(struct engine *e, const uint32_t *others, size_t coun
 		b->own.tests.n = 0;
 		b->version++;
 	}
+	for (struct book_address *a = b->list; a < b->list + b->n; a++)
+		a->serving.is_idle = a->is_here && connections_count(e, &a->ip) == 0;
 	book_serving_settle(b, others, count, e->options->number[OPTION_share_fault_delay], now_ms);
 	if (b->own.has_given_up == had_given_up)
 		return;

@@ -21,6 +21,7 @@ ELSEWHERE = {
     "samba/long-packages": ("check/smbd-version",),
     "samba/test_accounts.py": ("health/accounts-differ", "health/account-missing"),
     "samba/test_admission.py": ("health/connect-failed", "health/domain-unusable", "net ads join"),
+    "samba/test_cures.py": ("smbcontrol smbd reload-config",),
     "samba/test_idmap.py": ("health/idmap-missing",),
     "samba/test_mount_list.py": ("umount --lazy",),
     "samba/test_rename.py": ("health/sid-changed", "net setlocalsid"),

@@ -8,6 +8,7 @@ import time
 
 import pytest
 
+from crowd import Crowd
 from harness import cotdb_status
 from link import kept_off, no_link, where
 from smb import Samba
@@ -148,19 +149,21 @@ def test_fault_of_some_shares(begin):
 
     c = begin(2, "--param", "share_fault_delay=1h", settings="")
     first, = where(c, ADDRESSES[0])
-    signal(c, "KILL", first)
-    stays_for(first, 18)
-    configure(c, first, "[docs]\ncotdb:optional = yes")
-    c.wait("it is optional", lambda: group(c, first, "docs").get("is_optional"), 30, 0.5)
-    c.sh(1, "crm_resource -r p_cotdb -p share_fault_delay -v 12s && crm_resource --wait")
-    stays_for(first, 40)
-    configure(c, first, "[docs]\ncotdb:optional = no")
-    wait_served_without(c, first)
+    with Crowd(c, ADDRESSES[0]) as crowd:
+        signal(c, "KILL", first)
+        stays_for(first, 18)
+        configure(c, first, "[docs]\ncotdb:optional = yes")
+        c.wait("it is optional", lambda: group(c, first, "docs").get("is_optional"), 30, 0.5)
+        c.sh(1, "crm_resource -r p_cotdb -p share_fault_delay -v 12s && crm_resource --wait")
+        stays_for(first, 40)
+        assert crowd.lost == 0
+        configure(c, first, "[docs]\ncotdb:optional = no")
+        wait_served_without(c, first)
 
-    c.sh(first, "umount -l /run/data && " + MOUNT)
-    wait_taken_again(c, first)
-    signal(c, "KILL", 3 - first)
-    stays_for(3 - first, 20)
+        c.sh(first, "umount -l /run/data && " + MOUNT)
+        wait_taken_again(c, first)
+        signal(c, "KILL", 3 - first)
+        stays_for(3 - first, 20)
 
 
 @pytest.mark.long

@@ -16,6 +16,10 @@ static const struct refusal {
 	  "service that does "
 	  "not answer; if this outlasts the repair, restart smbd there",
 	  NULL },
+	{ "connect", "full", PROBLEM_CONNECT_FAILED,
+	  "further clients cannot connect to these nodes; those that are connected go on working",
+	  "raise 'max smbd processes' in [global], or delete it, and have smbd read that",
+	  "smbcontrol smbd reload-config" },
 	{ "connect", NULL, PROBLEM_CONNECT_FAILED, NULL, NULL, NULL },
 	{ "domain", "untrusted", PROBLEM_DOMAIN_UNUSABLE, NO_DOMAIN_LOGINS,
 	  "if all nodes report this, join the domain again, on one node",

@@ -83,7 +83,7 @@ static void test_add(struct serving_tests *t, const char *name, enum serving_res
 	if (t->list == NULL)
 		abort();
 	one = &t->list[t->n++];
-	*one = (struct serving_test){ .result = result, .impact = impact };
+	*one = (struct serving_test){ .result = result, .effect.impact = impact };
 	(void)snprintf(one->name, sizeof(one->name), "%s", name);
 	(void)snprintf(one->why, sizeof(one->why), "%s", why);
 	text_end(one->why);
@@ -249,7 +249,7 @@ static void fault_add(struct node *n, enum readiness readiness, const struct ser
 	bool is_mount = t->name[0] == '/';
 
 	reason_add(n, readiness, "%s %s: %s%s%s; see cotdb health", n->name,
-		   t->impact < IMPACT_SOME ? "cannot serve clients" : "serves only in part",
+		   t->effect.impact < IMPACT_SOME ? "cannot serve clients" : "serves only in part",
 		   is_mount ? t->name : "", is_mount ? " " : "", t->why);
 }
 

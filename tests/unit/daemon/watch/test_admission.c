@@ -68,9 +68,7 @@ static void test_hang(void **state)
 	assert_int_equal(connect_after(0), SERVING_WORKS);
 	assert_int_equal(connect_after(2000), SERVING_UNKNOWN);
 	assert_int_equal(connect_after(3000), SERVING_FAILS);
-	assert_int_equal(connect_impact(w), IMPACT_ALL);
-	TAILQ_FIRST(&w->storages)->progress_ms = w->now_ms - 3000;
-	assert_int_equal(connect_impact(w), IMPACT_TRANSIENT);
+	assert_int_equal(connect_fault(w), FAULT_CONNECT);
 	for (int second = 0; second < 3600; second++)
 		assert_int_equal(connect_after(1000), SERVING_FAILS);
 	assert_int_equal(probes(), 9);
@@ -101,10 +99,10 @@ static void test_refusal(void **state)
 	admission_take(w, &w->connect.admission, &fails);
 	assert_int_equal(connect_after(0), SERVING_FAILS);
 	w->connect.last.reached = SMB_STEP_TREE;
-	assert_int_equal(connect_impact(w), IMPACT_ALL);
+	assert_int_equal(connect_fault(w), FAULT_CONNECT);
 	watch_world_configure(
 	    w, "[global]\n\tvfs objects = absent\n[a]\n\tpath = @\n\tvfs objects = fileid\n");
-	assert_int_equal(connect_impact(w), IMPACT_SOME);
+	assert_int_equal(connect_fault(w), FAULT_SOME_SHARES);
 }
 
 /* The node is inactive meanwhile, so that no probe asks a real winbindd */
@@ -130,12 +128,12 @@ static void test_domain_fault_of_all_nodes(void **state)
 	assert_int_equal(domain_after(0, &works, SERVING_FAILS), SERVING_WORKS);
 	assert_int_equal(domain_after(1000, &fails, SERVING_FAILS), SERVING_FAILS);
 	assert_int_equal(domain_after(1000, &fails, SERVING_WORKS), SERVING_FAILS);
-	assert_int_equal(domain_impact(w), IMPACT_SOME);
+	assert_int_equal(domain_fault(w), FAULT_DOMAIN_EVERYWHERE);
 	assert_int_equal(domain_after(1000, &works, SERVING_FAILS), SERVING_UNKNOWN);
 	assert_int_equal(domain_after(89000, &works, SERVING_FAILS), SERVING_UNKNOWN);
 	assert_int_equal(domain_after(1000, &works, SERVING_FAILS), SERVING_WORKS);
 	assert_int_equal(domain_after(1000, &fails, SERVING_UNKNOWN), SERVING_FAILS);
-	assert_int_equal(domain_impact(w), IMPACT_ALL);
+	assert_int_equal(domain_fault(w), FAULT_DOMAIN);
 }
 
 int main(void)

@@ -535,7 +535,7 @@ static void test_slow_probe_outlives_other_mounts(void **state)
 }
 
 /* What it would mean if the mount that is asked last were to hang */
-static enum serving_impact other_mount_impact(const char *conf)
+static enum serving_fault other_mount_fault(const char *conf)
 {
 	struct other_mounts *o = &w->other_mounts;
 	struct awaited_mount awaited;
@@ -548,7 +548,7 @@ static enum serving_impact other_mount_impact(const char *conf)
 	assert_int_equal(waitid(P_PID, (id_t)o->probe.pid, &info, WEXITED | WNOWAIT), 0);
 	assert_int_equal(pread(o->probe.out, &awaited, sizeof(awaited), 0), sizeof(awaited));
 	job_drop(&o->probe);
-	return awaited.impact;
+	return awaited.fault;
 }
 
 #define ASKING GLOBAL SHARE("a", "@/fs/a") "\tvfs objects = fileid\n"
@@ -557,9 +557,9 @@ static void test_only_working_shares_are_spared(void **state)
 {
 	(void)state;
 	watch_world_mount(w, GLUSTER "server:/ @/backup nfs4 rw 0 0\n");
-	assert_int_equal(other_mount_impact(ASKING SHARE("b", "@/fs/b")), IMPACT_SOME);
-	assert_int_equal(other_mount_impact(ASKING SHARE("print$", "@/fs/b")), IMPACT_ALL);
-	assert_int_equal(other_mount_impact(ASKING SHARE("b", "@/fs/missing")), IMPACT_ALL);
+	assert_int_equal(other_mount_fault(ASKING SHARE("b", "@/fs/b")), FAULT_SOME_SHARES);
+	assert_int_equal(other_mount_fault(ASKING SHARE("print$", "@/fs/b")), FAULT_OTHER_MOUNT);
+	assert_int_equal(other_mount_fault(ASKING SHARE("b", "@/fs/missing")), FAULT_OTHER_MOUNT);
 }
 
 /* Starts a child, which writes the job's pid to the pipe; neither ends */

@@ -203,7 +203,8 @@ void watch_world_facts(struct serving_facts *to, bool is_troubled)
 			     "\tvfs objects = fileid\n\tfileid:mntdir allow = /\n");
 	watch_world_pass(w, 0);
 	w->other_mounts.hangs = is_troubled;
-	w->other_mounts.awaited = (struct awaited_mount){ "/backup", "share", 1, IMPACT_ALL };
+	w->other_mounts.awaited =
+	    (struct awaited_mount){ "/backup", "share", 1, FAULT_OTHER_MOUNT };
 	/* The test's own filesystem may have no times of birth */
 	if (!is_troubled)
 		add_text(json_object_array_get_idx(

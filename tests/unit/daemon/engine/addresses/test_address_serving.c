@@ -27,10 +27,14 @@ static uint32_t holder;
 static uint64_t now_ms = 1000000, delay_ms;
 
 /* A letter for each of the mounts /a and /b: it works or is slow; or it fails, and that is fatal, transient, partial
- * or only of optional shares. "": nothing is known. */
+ * or only of optional shares, stops logins, is for being at capacity, or for wrong accounts. "": nothing is known. */
 static void tests_set(uint32_t k, const char *results)
 {
-	static const char impacts[] = "ftpo";
+	static const char letters[] = "ftpolca";
+	static const enum serving_fault faults[] = { FAULT_STORAGE,	FAULT_STORAGE_RECOVERING,
+						     FAULT_SOME_SHARES, FAULT_OPTIONAL_SHARES,
+						     FAULT_DOMAIN,	FAULT_FULL,
+						     FAULT_ACCOUNTS };
 	struct serving_tests *t = &book[k].own.tests;
 
 	for (t->n = 0; results[t->n] != '\0'; t->n++) {
@@ -42,7 +46,8 @@ static void tests_set(uint32_t k, const char *results)
 								 : c == 's' ? SERVING_UNKNOWN
 									    : SERVING_FAILS };
 		if (t->list[t->n].result == SERVING_FAILS)
-			t->list[t->n].impact = (enum serving_impact)(strchr(impacts, c) - impacts);
+			t->list[t->n].effect =
+			    serving_effects[faults[strchr(letters, c) - letters]];
 	}
 }
 
@@ -118,6 +123,9 @@ static void test_who_gives_up(void **state)
 		{ "fw", "wp", NULL, "10" },  { "pw", "wp", NULL, "00" },
 		{ "pf", "wf", NULL, "00" },  { "ow", "ww", NULL, "00" },
 		{ "pw", "wo", NULL, "10" },  { "tw", "wf", NULL, "00" },
+		{ "lw", "ww", NULL, "10" },  { "wc", "ww", NULL, "00" },
+		{ "lw", "wc", NULL, "00" },  { "tw", "wc", NULL, "00" },
+		{ "fw", "wc", NULL, "10" },  { "fw", "wl", NULL, "00" },
 	};
 
 	(void)state;
@@ -141,14 +149,14 @@ static void test_wrong_accounts(void **state)
 	(void)state;
 	begin("", "", NULL);
 	accounts_set(0, "ww");
-	accounts_set(1, "wp");
+	accounts_set(1, "wa");
 	EXPECT(1, "01");
 	/* It is the last that serves */
 	accounts_set(0, "fw");
 	EXPECT(GRACE + 1, "10");
 
 	begin("", "", NULL);
-	accounts_set(0, "wp");
+	accounts_set(0, "wa");
 	accounts_set(1, "ww");
 	EXPECT(GRACE - 1, "00");
 	EXPECT(1, "10");
@@ -185,6 +193,14 @@ static void test_lesser_faults_wait(void **state)
 	EXPECT(DELAY - 1, "000");
 	EXPECT(1, "110");
 
+	begin("lw", "ww", NULL);
+	EXPECT(DELAY - 1, "00");
+	EXPECT(1, "10");
+
+	/* Of two faults that keep all new clients out, the one that stops the connected users counts */
+	begin("lf", "ww", NULL);
+	EXPECT(GRACE, "10");
+
 	begin("pw", "ww", NULL);
 	delay_ms = 0;
 	EXPECT(GRACE - 1, "00");
@@ -220,6 +236,11 @@ static void test_second_move(void **state)
 	fault_follows("tw");
 	EXPECT(SERVING_AGAIN_TIMES * (DELAY - 1), "00");
 	EXPECT(1, "01");
+	fault_follows("lw");
+	EXPECT(SERVING_AGAIN_TIMES * (DELAY - 1), "00");
+	EXPECT(1, "01");
+	fault_follows("cw");
+	EXPECT(100 * DELAY, "00");
 	fault_follows("fw");
 	EXPECT(GRACE, "01");
 
@@ -229,6 +250,57 @@ static void test_second_move(void **state)
 	holder = 1;
 	tests_set(1, "pw");
 	EXPECT(DELAY, "01");
+}
+
+static void test_idle_address(void **state)
+{
+	static const char *const faults[] = { "tw", "pw", "lw", "cw" };
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(faults) / sizeof(faults[0]); i++) {
+		begin(faults[i], "ww", NULL);
+		book[0].list[0].serving.is_idle = true;
+		EXPECT(GRACE - 1, "00");
+		EXPECT(1, "10");
+
+		/* Its last client leaves */
+		begin(faults[i], "ww", NULL);
+		EXPECT(2 * GRACE, "00");
+		book[0].list[0].serving.is_idle = true;
+		EXPECT(1, "10");
+
+		fault_follows(faults[i]);
+		book[1].list[0].serving.is_idle = true;
+		EXPECT(DELAY - 1, "00");
+		EXPECT(1, "01");
+	}
+	begin("ow", "ww", NULL);
+	book[0].list[0].serving.is_idle = true;
+	EXPECT(LONG, "00");
+}
+
+static void test_effect_of_an_older_release(void **state)
+{
+	static const enum serving_cure cures[] = { CURE_AT_ONCE, CURE_SOON, CURE_LATE, CURE_NEVER };
+	struct serving_tests tests = { NULL, 0 };
+
+	(void)state;
+	for (enum serving_impact impact = IMPACT_ALL; impact <= IMPACT_NONE; impact++) {
+		uint8_t one[32], all[64];
+		struct writer inner = writer_of(one, sizeof(one)), w = writer_of(all, sizeof(all));
+		struct cursor c;
+
+		writer_text(&inner, "/a");
+		writer_text(&inner, "hangs");
+		writer_bytes(&inner, (uint8_t[]){ SERVING_FAILS, 1, (uint8_t)impact }, 3);
+		writer_u32(&w, 1);
+		writer_block(&w, one, inner.len);
+		c = cursor_of(all, w.len);
+		assert_int_equal(serving_tests_read(&tests, &c), 1);
+		assert_int_equal(tests.list->effect.impact, impact);
+		assert_int_equal(serving_cure(tests.list->effect), cures[impact]);
+	}
+	free(tests.list);
 }
 
 /* The only host lacks a share, and has given up the address for that */
@@ -363,6 +435,8 @@ int main(void)
 		cmocka_unit_test(test_grace_and_hold),
 		cmocka_unit_test(test_lesser_faults_wait),
 		cmocka_unit_test(test_second_move),
+		cmocka_unit_test(test_idle_address),
+		cmocka_unit_test(test_effect_of_an_older_release),
 		cmocka_unit_test(test_lesser_evil),
 		cmocka_unit_test(test_stall_for_all),
 		cmocka_unit_test(test_silent_host),
