@@ -9,7 +9,7 @@ libtools_a_SOURCES = \
 	tools/common/command_table.c tools/common/command_table.h \
 	tools/common/commands.def \
 	tools/common/dns_query.c tools/common/dns_query.h \
-	tools/common/domain_dns.c tools/common/domain_dns.h \
+	tools/common/domain_dns.c tools/common/domain_dns.h tools/common/domain_dns_owner.c \
 	tools/common/exit.def \
 	tools/common/help.c tools/common/help.h \
 	tools/common/json_print.c tools/common/json_print.h \

@@ -6,6 +6,7 @@ libsamba_conf_a_SOURCES = \
 	daemon/samba/account_scope.c daemon/samba/account_scope.h \
 	daemon/samba/account_table.c daemon/samba/account_table.h \
 	daemon/samba/homes.c \
+	daemon/samba/machine_keys.c daemon/samba/machine_keys.h \
 	daemon/samba/mounts.c daemon/samba/mounts.h \
 	daemon/samba/share.c daemon/samba/share.h \
 	daemon/samba/share_root.c daemon/samba/share_root.h \

@@ -86,6 +86,8 @@ json *admission_json(const struct watch *w, const struct admission *a)
 		[ADMISSION_UNTRUSTED] = "untrusted",
 		[ADMISSION_NO_ID] = "no-id",
 		[ADMISSION_NO_MAPPING] = "no-mapping",
+		[ADMISSION_CLOCK] = "clock",
+		[ADMISSION_KEYTAB] = "keytab",
 	};
 	const struct admission_result *r = &a->result;
 	json *to = json_object_new_object();

@@ -35,6 +35,8 @@ enum admission_state {
 	ADMISSION_UNTRUSTED,
 	ADMISSION_NO_ID, /* from here on, the controller works */
 	ADMISSION_NO_MAPPING,
+	ADMISSION_CLOCK,
+	ADMISSION_KEYTAB,
 };
 
 struct admission_result {
@@ -89,11 +91,19 @@ int connect_probe_run(void *arg);
 /* The section with the settings of IPC$ */
 size_t connect_section(const struct watch *w);
 
+struct controller_clock {
+	char address[64]; /* of the controller; "": not known */
+	bool is_known;
+	int64_t ahead_s;     /* this node's clock, of the controller's */
+	unsigned int misses; /* questions since the last answer */
+};
+
 struct domain_report {
 	struct admission_result result;
 	char account[256]; /* a user to whom winbindd gives an id; "": none is known */
 	uid_t uid;
 	bool has_searched; /* winbindd has been asked for one, in vain */
+	struct controller_clock clock;
 };
 
 struct domain_test {

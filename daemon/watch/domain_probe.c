@@ -41,18 +41,11 @@ struct winbind {
 	int (*ping)(void);
 	int (*ping_dc)(const char *domain, struct winbind_error **error);
 	int (*check_trust)(const char *domain, struct winbind_error **error);
+	int (*dc_info)(const char *domain, size_t *n, const char ***names, const char ***addresses);
 	int (*parse_sid)(const char *text, struct winbind_sid *sid);
 	int (*find_uid)(const struct winbind_sid *sid, uid_t *uid);
 	int (*find_user)(struct winbind_sid *sid, struct passwd **user);
 };
-
-static bool function_load(void *library, const char *name, void *function)
-{
-	void *address = dlsym(library, name);
-
-	memcpy(function, &address, sizeof(address));
-	return address != NULL;
-}
 
 static bool winbind_load(struct winbind *wb)
 {
@@ -61,6 +54,7 @@ static bool winbind_load(struct winbind *wb)
 	return library != NULL && function_load(library, "wbcPing", &wb->ping) &&
 	       function_load(library, "wbcPingDc", &wb->ping_dc) &&
 	       function_load(library, "wbcCheckTrustCredentials", &wb->check_trust) &&
+	       function_load(library, "wbcDcInfo", &wb->dc_info) &&
 	       function_load(library, "wbcStringToSid", &wb->parse_sid) &&
 	       function_load(library, "wbcSidToUid", &wb->find_uid) &&
 	       function_load(library, "wbcGetpwsid", &wb->find_user);
@@ -90,6 +84,34 @@ static bool controller_test(const struct winbind *wb, bool is_thorough, struct a
 						       : "no domain controller is usable",
 		       name);
 	return false;
+}
+
+/* The clock comes first: a node that is off cannot log in to the controller again, so a thorough probe would end the
+ * connection on which it still checks passwords, and blame the machine account. winbindd names its controller only once
+ * it has logged in, but the realm's name leads to one, too. */
+static bool kerberos_test(const struct watch *w, const struct winbind *wb, struct domain_report *r)
+{
+	const struct admission_result *keytab = &w->keytab.result;
+	const char **names, **addresses;
+	size_t n = 0;
+
+	if (wb->dc_info(NULL, &n, &names, &addresses) == 0 && n > 0)
+		(void)snprintf(r->clock.address, sizeof(r->clock.address), "%s", addresses[0]);
+	if (!clock_probe(w, r->clock.address, r))
+		return false;
+	if (!controller_test(wb, w->domain.is_thorough, &r->result)) {
+		if (r->result.state == ADMISSION_UNTRUSTED && r->clock.address[0] == '\0')
+			(void)clock_probe(w, smb_conf_text(&w->conf, 0, "realm", ""), r);
+		return false;
+	}
+	if (keytab->state == ADMISSION_KEYTAB || keytab->not_tested[0] != '\0')
+		r->result = *keytab;
+	else if (!r->clock.is_known)
+		(void)snprintf(r->result.not_tested, sizeof(r->result.not_tested),
+			       "the clock against the domain controller's (%s)",
+			       r->clock.address[0] != '\0' ? "its UDP port 389 does not answer"
+							   : "winbindd does not name one");
+	return r->result.state == ADMISSION_OK;
 }
 
 /* ---- a user ---- */
@@ -206,6 +228,7 @@ static bool nss_knows(const struct domain_report *r)
 static void account_test(const struct watch *w, const struct winbind *wb, struct domain_report *r)
 {
 	struct admission_result *to = &r->result;
+	const size_t len = strlen(to->not_tested);
 
 	if (nss_knows(r))
 		return;
@@ -213,8 +236,9 @@ static void account_test(const struct watch *w, const struct winbind *wb, struct
 	if (to->state != ADMISSION_OK)
 		return;
 	if (r->account[0] == '\0')
-		(void)snprintf(to->not_tested, sizeof(to->not_tested),
-			       "whether NSS knows domain users (no user with an id is known yet)");
+		(void)snprintf(to->not_tested + len, sizeof(to->not_tested) - len,
+			       "%swhether NSS knows domain users (no user with an id is known yet)",
+			       len > 0 ? "; " : "");
 	else if (!nss_knows(r))
 		*to = (struct admission_result){ .state = ADMISSION_NO_ID,
 						 .why = "NSS does not know the domain's users" };
@@ -245,7 +269,8 @@ int domain_probe_run(void *arg)
 	r.result = (struct admission_result){ .state = ADMISSION_OK };
 	if (!winbind_load(&wb) || wb.ping() != 0)
 		r.result = without_winbind(w);
-	else if (controller_test(&wb, w->domain.is_thorough, &r.result))
+	else if (kerberos_is_used(w) ? kerberos_test(w, &wb, &r)
+				     : controller_test(&wb, w->domain.is_thorough, &r.result))
 		account_test(w, &wb, &r);
 	return fd_write(STDOUT_FILENO, &r, sizeof(r));
 }

@@ -11,16 +11,20 @@ libwatch_a_SOURCES = \
 	daemon/watch/admission.c daemon/watch/admission.h \
 	daemon/watch/agreement.c \
 	daemon/watch/changes.c \
+	daemon/watch/clock_probe.c \
 	daemon/watch/config.c \
 	daemon/watch/connect.c \
 	daemon/watch/connect_probe.c \
 	daemon/watch/digest.c \
 	daemon/watch/directories.c \
+	daemon/watch/dns_name.c \
 	daemon/watch/domain.c \
 	daemon/watch/domain_probe.c \
 	daemon/watch/file_ids.c \
 	daemon/watch/findings.c \
 	daemon/watch/installed.c \
+	daemon/watch/kerberos.c daemon/watch/kerberos.h \
+	daemon/watch/keytab.c \
 	daemon/watch/other_mounts.c \
 	daemon/watch/places.c daemon/watch/places.h \
 	daemon/watch/probe.c \

@@ -105,12 +105,13 @@ static json *storages_json(const struct watch *w, size_t bytes)
 	return list;
 }
 
-static json *file_ids_json(const struct watch *w)
+/* The task, and the members of its result */
+static json *result_json(const struct watch *w, const struct task *t, json *result)
 {
-	json *to = task_json(w, &w->file_ids, &w->file_ids);
+	json *to = task_json(w, t, t);
 
-	if (w->file_ids_json != NULL) {
-		json_object_object_foreach (w->file_ids_json, name, value)
+	if (result != NULL) {
+		json_object_object_foreach (result, name, value)
 			json_object_object_add(to, name, json_object_get(value));
 	}
 	return to;
@@ -157,6 +158,16 @@ static json *awaited_mount_json(const struct awaited_mount *awaited)
 	return to;
 }
 
+static json *domain_json(const struct watch *w)
+{
+	const struct controller_clock *clock = &w->domain.last.clock;
+	json *to = admission_json(w, &w->domain.admission);
+
+	json_object_object_add(to, "clock_ahead_s",
+			       clock->is_known ? json_object_new_int64(clock->ahead_s) : NULL);
+	return to;
+}
+
 static json *now_json(const struct watch *w)
 {
 	static const char *const smbd[] = { "unknown", "none", "stopped", "started" };
@@ -176,14 +187,19 @@ static json *now_json(const struct watch *w)
 	json_object_object_add(to, "accounts", task_json(w, &w->accounts, &w->accounts));
 	check = task_json(w, &w->check, &input);
 	json_object_object_add(to, "check", check);
-	json_object_object_add(to, "file_ids", file_ids_json(w));
+	json_object_object_add(to, "file_ids", result_json(w, &w->file_ids, w->file_ids_json));
 	json_object_object_add(to, "directories", directories_json(w));
 	json_object_object_add(to, "changes", changes_json(w));
 	json_object_object_add(to, "storage", storages_json(w, json_bytes(tests)));
 	json_object_object_add(to, "tests", tests);
 	json_object_object_add(to, "connect", admission_json(w, &w->connect.admission));
 	if (domain_is_member(w))
-		json_object_object_add(to, "domain", admission_json(w, &w->domain.admission));
+		json_object_object_add(to, "domain", domain_json(w));
+	if (w->keytab.task.rules != NULL)
+		json_object_object_add(to, "keytab", result_json(w, &w->keytab.task, NULL));
+	if (w->dns_name.is_tested)
+		json_object_object_add(to, "dns_name",
+				       result_json(w, &w->dns_name.task, w->dns_name.result));
 	if (w->other_mounts.hangs)
 		json_object_object_add(to, "awaited_mount",
 				       awaited_mount_json(&w->other_mounts.awaited));

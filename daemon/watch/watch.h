@@ -18,6 +18,7 @@
  *   places.c    the parts of filesystems that each share reaches
  *   file_ids.c  whether shares that reach the same files give them the same ids
  *   admission.h whether smbd and the domain let a client in
+ *   kerberos.h  the clock, the keytab and the name in DNS of a domain member
  *   tests.c     all of this as the tests by which the node is judged
  *   report.c    ... and as JSON
  */
@@ -29,6 +30,7 @@
 #include "daemon/common/serving.h"
 #include "daemon/samba/account_table.h"
 #include "daemon/samba/share.h"
+#include "kerberos.h"
 #include "task.h"
 #include "lib/json_add.h"
 #include "lib/smbd/build.h"
@@ -181,6 +183,8 @@ struct watch {
 
 	struct connect_test connect;
 	struct domain_test domain;
+	struct keytab_test keytab;
+	struct dns_name_test dns_name;
 	struct other_mounts other_mounts;
 
 	/* storage.c */

@@ -77,7 +77,9 @@ static void settle(struct watch *w)
 	file_ids_settle(w);
 	directories_settle(w);
 	connect_settle(w);
+	keytab_settle(w);
 	domain_settle(w);
+	dns_name_settle(w);
 	if (w->changed != 0 || w->now_ms - reported_ms >= REPORT_MS)
 		report_send(w);
 }

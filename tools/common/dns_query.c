@@ -31,6 +31,19 @@ int dns_servers_print(const void *zone)
 	return EXIT_SUCCESS;
 }
 
+int dns_presence_print(const void *name)
+{
+	static const ns_type types[] = { ns_t_a, ns_t_aaaa };
+
+	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+		if (res_query(name, ns_c_in, (int)types[i], answer, sizeof(answer)) >= 0)
+			return puts(name) < 0;
+		if (h_errno != HOST_NOT_FOUND && h_errno != NO_DATA)
+			return EXIT_FAILURE;
+	}
+	return EXIT_SUCCESS;
+}
+
 /* Returns the descriptor, or -1 */
 static int server_connect(const char *server)
 {

@@ -120,9 +120,15 @@ static char *setting_read(const struct domain_dns *d, const char *name)
 	return value;
 }
 
-static void host_set(struct domain_dns *d, const char *name, const char *realm)
+/* Samba's lp_dns_hostname(). A name without a domain has no zone, and net does not register it. */
+static void host_set(struct domain_dns *d, const char *dns_hostname, const char *name,
+		     const char *realm)
 {
-	d->host = text_format("%s.%s", name, realm);
+	const bool is_set = dns_hostname != NULL && dns_hostname[0] != '\0';
+
+	if (is_set && strchr(dns_hostname, '.') == NULL)
+		return;
+	d->host = is_set ? text_copy(dns_hostname) : text_format("%s.%s", name, realm);
 	for (char *c = d->host; *c != '\0'; c++)
 		*c = (char)tolower((unsigned char)*c);
 }
@@ -141,18 +147,21 @@ static bool is_member(const struct domain_dns *d, const char *security)
 /* Sets d->host, or else d->state */
 static void host_find(struct domain_dns *d)
 {
-	char *security, *name = NULL, *realm = NULL;
+	char *security, *name = NULL, *realm = NULL, *dns_hostname = NULL;
 
 	if (d->name != NULL && d->realm != NULL) {
-		host_set(d, d->name, d->realm);
+		host_set(d, d->dns_hostname, d->name, d->realm);
 		return;
 	}
 	security = setting_read(d, "security");
 	if (security != NULL && !is_member(d, security))
 		d->state = DOMAIN_DNS_NO_MEMBER;
 	else if (security != NULL && (realm = setting_read(d, "realm")) != NULL &&
-		 (name = setting_read(d, "netbios name")) != NULL)
-		host_set(d, name, realm);
+		 (name = setting_read(d, "netbios name")) != NULL) {
+		dns_hostname = setting_read(d, "dns hostname"); /* unknown before Samba 4.21 */
+		host_set(d, dns_hostname, name, realm);
+	}
+	free(dns_hostname);
 	free(realm);
 	free(name);
 	free(security);
@@ -275,18 +284,20 @@ static char *command_text(const struct domain_dns *d)
 	return text;
 }
 
-/* Only the next comparison shows whether the command has worked */
-static void command_run(const struct domain_dns *d)
+bool domain_dns_register(const struct domain_dns *d)
 {
 	struct domain_dns_list words = command_words(d);
 	const char **argv = calloc(words.n + 1, sizeof(*argv));
+	struct run r;
 
 	if (argv == NULL)
 		abort();
 	memcpy(argv, words.of, words.n * sizeof(*argv));
-	free(run_function(run_exec, argv, d->timeout_ms).output);
+	r = run_function(run_exec, argv, d->timeout_ms);
+	free(r.output);
 	free(argv);
 	list_clear(&words);
+	return r.failure[0] == '\0';
 }
 
 /* ---- the result, in words ---- */
@@ -315,7 +326,8 @@ static char *sentence_text(const struct domain_dns *d, bool was_tried)
 		    "%sUpdate DNS, so that the server's name has exactly the service addresses.",
 		    d->state == DOMAIN_DNS_NO_MEMBER
 			? ""
-			: "Samba's configuration cannot be read on this node. ");
+			: "Samba's configuration cannot be read on this node, or its 'dns "
+			  "hostname' has no domain. ");
 	if (d->state == DOMAIN_DNS_UNKNOWN)
 		return text_format("No name server of %s has answered. To replace all records of "
 				   "%s by the service addresses, run: %s",
@@ -331,12 +343,16 @@ static char *sentence_text(const struct domain_dns *d, bool was_tried)
 	if (d->state == DOMAIN_DNS_DIFFERS)
 		return text_format("To %s, run: %s", d->change, d->command);
 	foreign = list_join(&d->foreign, ", ");
-	text = text_format("In DNS, %s has %s%s%s.", d->host,
+	text = text_format("In DNS, %s has %s%s%s.%s", d->host,
 			   d->wanted.n > 0 ? "all service addresses" : "no service address",
 			   d->foreign.n == 0 ? ""
 			   : d->wanted.n > 0 ? ", and also "
 					     : ", but ",
-			   foreign);
+			   foreign,
+			   d->is_unowned
+			       ? " It may expire, because the registry's '" DOMAIN_DNS_SETTING
+				 "' could not be set to that name."
+			       : "");
 	free(foreign);
 	return text;
 }
@@ -374,8 +390,9 @@ enum domain_dns_state domain_dns_update(struct domain_dns *d)
 {
 	if (domain_dns_compare(d) != DOMAIN_DNS_DIFFERS || d->has_other_types)
 		return d->state;
-	command_run(d);
+	(void)domain_dns_register(d); /* only the next comparison shows whether it has worked */
 	servers_compare(d, DOMAIN_DNS_SAME);
+	d->is_unowned = d->state == DOMAIN_DNS_SAME && d->wanted.n > 0 && !domain_dns_adopt(d);
 	return result_describe(d, true);
 }
 

@@ -10,6 +10,7 @@ cotdb_operate_SOURCES = \
 	tools/operate/clients.c \
 	tools/operate/cluster_state.c \
 	tools/operate/dialogue.c \
+	tools/operate/dns_name.c \
 	tools/operate/gate.c \
 	tools/operate/hold.c \
 	tools/operate/main.c \

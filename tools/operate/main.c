@@ -167,7 +167,10 @@ int main(int argc, char **argv)
 			       .report = json_object_new_object(),
 			       .input_ms = monotonic_ms() };
 	bool is_ban = argc == 7 && is_same(argv[1], "--ban");
-	int code = is_ban ? TOOL_CONTINUE : tool_start(&t, NULL, argc, argv);
+	bool is_dns = argc == 2 + DNS_NAME_WORDS && is_same(argv[1], "--dns");
+	int code = is_ban   ? TOOL_CONTINUE
+		   : is_dns ? dns_name_serve(&o, argv + 2)
+			    : tool_start(&t, NULL, argc, argv);
 
 	if (is_ban)
 		t = (struct tool){ .is_json = true, .client_socket = argv[6], .has_socket = true };

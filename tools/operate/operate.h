@@ -323,4 +323,12 @@ int addresses_add(struct operation *o);
 int addresses_remove(struct operation *o);
 int addresses_balance(struct operation *o);
 
+/* ---- dns_name.c ---- */
+
+#define DNS_NAME_WORDS 6
+/* Prints the member "dns_name" of a node's facts, and returns an exit code. The words are the duty, the path of
+ * smb.conf, and its netbios name, realm, dns hostname and additional dns hostnames. The duty is "test"; or "restore",
+ * which also registers a name that is gone; or "renew", which also renews old records. */
+int dns_name_serve(struct operation *o, char *const words[DNS_NAME_WORDS]);
+
 #endif

@@ -186,6 +186,7 @@ static void setup_free(struct setup *s)
 	free(s->password);
 	free(s->authentication_copy);
 	free(s->dns_realm);
+	free(s->dns_hostname);
 }
 
 /* Compares the cluster with what was wanted once more, as the next run would */

@@ -151,7 +151,8 @@ struct setup {
 	char *password;		   /* for the join; NULL: it is in a file */
 	char *authentication_copy; /* the path at which net reads that file */
 	struct domain_dns dns;
-	char *dns_realm;
+	char *dns_realm, *dns_hostname;
+	bool adopts_dns_name;
 	struct texts to_delete; /* the ids that --undo deletes */
 
 	struct texts refusals, plan, kept, notes;

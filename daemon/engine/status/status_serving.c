@@ -9,11 +9,15 @@ int32_t control_serving(struct control_request *r, struct control_answer *a)
 	const struct engine *e = r->engine;
 	uint64_t reported_ms = e->facts.reported_ms;
 	json *head = json_object_new_object();
+	struct timespec wall;
 	const char *text;
 
+	(void)clock_gettime(CLOCK_REALTIME, &wall);
 	add_number(head, "format", 1);
 	add_number(head, "pnn", e->pnn);
 	add_text(head, "name", e->node_name);
+	add_number(head, "wall_ms",
+		   (uint64_t)wall.tv_sec * 1000 + (uint64_t)wall.tv_nsec / 1000000);
 	json_object_object_add(head, "age_ms",
 			       reported_ms != 0
 				   ? json_object_new_uint64(ms_since(monotonic_ms(), reported_ms))

@@ -5,6 +5,7 @@ import subprocess
 import time
 
 from directory import DOMAIN, NSSWITCH_CONF, Directory
+from domain_faults import register_name
 from faults import NotNow
 from schedule import Fault
 from walk_replicas import Undo
@@ -20,6 +21,7 @@ BETWEEN_STALLS_S = 17                   # enough for a node to take addresses ag
 def join_domain(c: Directory) -> str:
     """Returns the login of an ordinary domain user"""
     c.join()
+    register_name(c)
     c.add_user(VISITOR, PASSWORD)
     for k in c.nodes:
         c.sh(k, "net cache flush")      # it has ids from before the join

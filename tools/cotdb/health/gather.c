@@ -16,6 +16,7 @@
 #include <time.h>
 #include <unistd.h>
 #include "daemon/common/supervisor_ask.h"
+#include "lib/monotonic.h"
 #include "lib/protocol.h"
 #include "lib/status/ask.h"
 #include "lib/status/field.h"
@@ -64,6 +65,19 @@ static void engines_ask(struct tool *t)
 	fact_send("peers", peers);
 }
 
+/* Adds the node's time at the moment of the question. The answer was made at some point of the wait, so this takes the
+ * point by which the node is nearest to this one. */
+static void clock_add(const struct node_answer *one, uint64_t asked_wall_ms, uint64_t asked_us)
+{
+	const uint64_t wall_ms = field_number(one->answer, "wall_ms", 0);
+	const uint64_t ahead_ms = ms_since(wall_ms, asked_wall_ms);
+	const uint64_t waited_ms = (one->answered_us - asked_us) / 1000;
+
+	if (wall_ms != 0)
+		add_number(one->answer, "clock_ms",
+			   wall_ms - (ahead_ms < waited_ms ? ahead_ms : waited_ms));
+}
+
 /* An older release refuses the question */
 static void serving_ask(struct tool *t)
 {
@@ -71,9 +85,12 @@ static void serving_ask(struct tool *t)
 	json *status = NULL, *list = json_object_new_array();
 	struct node_answers answers;
 	struct cotdb *h = NULL;
+	uint64_t asked_us, asked_wall_ms;
 
 	if (ask_status(t, &status) != 0 || ask_connect(t, &h) != 0)
 		return;
+	asked_us = monotonic_us();
+	asked_wall_ms = (uint64_t)time(NULL) * 1000;
 	ask_nodes(h, status, &question, t->deadline_ms - HANDOVER_MS, &answers);
 	for (struct node_answer *one = answers.of; one < answers.of + answers.n; one++) {
 		if (one->error == -EOPNOTSUPP) {
@@ -81,6 +98,7 @@ static void serving_ask(struct tool *t)
 			add_number(one->answer, "pnn", one->pnn);
 			add_bool(one->answer, "is_refused", true);
 		}
+		clock_add(one, asked_wall_ms, asked_us);
 		if (one->answer != NULL)
 			json_object_array_add(list, one->answer);
 	}

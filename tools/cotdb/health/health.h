@@ -9,6 +9,7 @@
  *   "engine_error"  an errno
  *   "peers"         the statuses of the other nodes that have answered
  *   "serving"       what each node that has answered publishes (doc/design/serving.md), or { "pnn", "is_refused": true }
+ *                   Each gets "clock_ms", the node's time at a moment that is the same for all.
  *   "supervisor"    its status
  *   "files"         by db_id, of this node: { "size_bytes", "records" }
  *   "pacemaker", "pacemaker_error", "corosync", "findings", "is_checked": see tools/check/survey.c

@@ -68,6 +68,7 @@ void names_add(struct names *names, const char *name);
 void judge_nodes(struct judge *j);
 void judge_daemons(struct judge *j);
 void judge_samba(struct judge *j);
+void judge_clocks(struct judge *j);
 void judge_databases(struct judge *j);
 void judge_serving(struct judge *j);
 void judge_agreement(struct judge *j); /* after judge_serving() */
@@ -92,6 +93,8 @@ void identities_compare(struct judge *j, const struct node *first, const struct 
 bool node_has_wrong_accounts(const struct node *n);
 /* Reports a node that turns clients away, and returns whether it does. is_in_use: clients come to it. */
 bool admission_judge(struct judge *j, const struct node *n, bool is_in_use);
+/* Reports what the node has found out about the server's name in DNS */
+void dns_name_judge(struct judge *j, const struct node *n);
 /* Reports a domain member that can give no user an id */
 void idmap_judge(struct judge *j, const struct node *n);
 /* Adds settings-differ, with the command that prints the section; NULL: all */

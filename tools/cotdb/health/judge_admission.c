@@ -4,6 +4,8 @@
 #include "judge.h"
 
 #define NO_DOMAIN_LOGINS "domain users cannot log in on these nodes"
+#define NO_TICKETS                                                                                 \
+	"users cannot log in on these nodes with Kerberos; those who are connected can go on"
 
 static const struct refusal {
 	const char *test;
@@ -37,6 +39,16 @@ static const struct refusal {
 	  NULL },
 	{ "domain", "no-winbindd", PROBLEM_DOMAIN_UNUSABLE, NO_DOMAIN_LOGINS,
 	  "start winbindd, or set winbindd=true for smbd's resource", NULL },
+	{ "domain", "clock", PROBLEM_DOMAIN_UNUSABLE,
+	  "users cannot log in on these nodes with Kerberos, nor with a password once winbindd has "
+	  "to connect again; those who are connected can go on",
+	  "set the clock, and keep it synchronized with the domain, for example with chrony; if "
+	  "all "
+	  "nodes report this, check the controller's clock too",
+	  NULL },
+	{ "domain", "keytab", PROBLEM_DOMAIN_UNUSABLE, NO_TICKETS,
+	  "see 'Keytabs' in operations.md for how to keep it current; to update it, on these nodes",
+	  "net ads keytab create -P" },
 	{ "domain", NULL, PROBLEM_DOMAIN_UNUSABLE, NULL, NULL, NULL },
 };
 
@@ -89,4 +101,29 @@ bool admission_judge(struct judge *j, const struct node *n, bool is_in_use)
 		return false;
 	has_fault = test_judge(j, n, "connect", "lets clients in", is_in_use);
 	return test_judge(j, n, "domain", "can use the domain", is_in_use) || has_fault;
+}
+
+void dns_name_judge(struct judge *j, const struct node *n)
+{
+	json *facts = field(n->serving, "dns_name");
+	const char *name = field_text(facts, "name", "?"), *why = field_text(facts, "why", "?");
+	struct instance one = { .node = n->name };
+
+	if (field_is(facts, "state", "untested")) {
+		unknown_addf(j, "the server's name in DNS: %s", why);
+	} else if (field_is(facts, "state", "unchecked")) {
+		not_tested_addf(j, "the server's name in DNS (%s)", why);
+	} else if (field_is(facts, "state", "missing")) {
+		one.command = field_text(facts, "command", NULL);
+		if (one.command != NULL)
+			one.advice =
+			    "enter the service addresses with the name server's tools; or run "
+			    "this, if need be replacing its last option with -U Administrator";
+		problem_addf(j, PROBLEM_DNS_NAME, one, "%s has no address in DNS", name);
+	} else if (field_is(facts, "state", "unrenewed")) {
+		one.affected = "nobody yet, but a zone with scavenging deletes the name";
+		one.advice = "make all its records static; or delete the name, and cotdb registers "
+			     "the service addresses again";
+		problem_addf(j, PROBLEM_DNS_NAME, one, "%s is not renewed in DNS: %s", name, why);
+	}
 }

@@ -260,6 +260,11 @@ void judge_serving(struct judge *j)
 		n->has_directories =
 		    field(n->serving, "directories") != NULL &&
 		    task_judge(j, n, field(n->serving, "directories"), "the directories");
+		if (field(n->serving, "keytab") != NULL)
+			(void)task_judge(j, n, field(n->serving, "keytab"), "the keytab");
+		if (field(n->serving, "dns_name") != NULL &&
+		    task_judge(j, n, field(n->serving, "dns_name"), "the view of DNS"))
+			dns_name_judge(j, n);
 		gaps_judge(j, n);
 		FOR_EACH_IN (group, field(n->serving, "shares"))
 			if (shares_state_of(n, group) == SHARES_EXCUSED)

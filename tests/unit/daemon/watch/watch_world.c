@@ -182,8 +182,8 @@ static void accounts_add(struct watch *w)
 void watch_world_facts(struct serving_facts *to, bool is_troubled)
 {
 	struct watch *w = watch_world_open();
-	struct task *tasks[] = { &w->config, &w->accounts, &w->check, &w->file_ids,
-				 &w->directories };
+	struct task *tasks[] = { &w->config,	  &w->accounts,	   &w->check,	     &w->file_ids,
+				 &w->directories, &w->keytab.task, &w->dns_name.task };
 
 	w->options.text[OPTION_socket] = is_troubled ? "none" : "socket";
 	(void)snprintf(w->config_path, sizeof(w->config_path), SMB_CONF_PATH);
@@ -224,6 +224,11 @@ void watch_world_facts(struct serving_facts *to, bool is_troubled)
 	w->connect.admission.result = w->domain.admission.result =
 	    is_troubled ? (struct admission_result){ ADMISSION_FAILED, "it refuses", "the rest" }
 			: (struct admission_result){ .state = ADMISSION_OK };
+	w->domain.last.clock.is_known = w->dns_name.is_tested = true;
+	w->keytab.task.rules = w->config.rules;
+	w->dns_name.result = json_tokener_parse(
+	    "{ \"name\": \"a.b\", \"state\": \"missing\", \"why\": \"no\", \"command\": \"net\" }");
 	watch_world_report(w, to);
+	json_object_put(w->dns_name.result);
 	watch_world_close(w);
 }
