@@ -129,7 +129,8 @@ enum ipc_type {
 	IPC_NODE_STANDBY,   /* u32 nodeid, u32 enum standby: now, and when it changes */
 	IPC_STANDBY_DONE,   /* u64 ticket, u32 errno, text why not */
 	IPC_FENCING_VETOES, /* 1024 x u16: by nodeid, a set of lib/veto.h; now, and when it changes */
-	IPC_SMBD, /* u8 enum smbd_state, text path of its smb.conf: now, and after each change of the CIB */
+	IPC_SMBD, /* u8 enum smbd_state, text path of its smb.conf, u8 is_active_passive; since 0.6, to the end, u32 nodeid of
+		     each node where smbd is started: now, and after each change of the CIB */
 	/* engine -> TDB worker */
 	IPC_WORK_LOCK =
 	    192, /* u64 cookie, text path, u32 tdb flags, bytes key: wait for the chain lock */

@@ -43,6 +43,7 @@ struct engine {
 	uint32_t pnn;
 	bool is_kept_off[CORE_MAX_NODES]; /* by pnn: the CIB never lets cotdb run there */
 	uint8_t standby[CORE_MAX_NODES];  /* by pnn: enum standby, as the CIB has it */
+	bool runs_smbd[CORE_MAX_NODES];	  /* by pnn: the CIB has smbd started there */
 	char node_name[CORE_NAME_SIZE];
 	uint64_t boot_id;
 	uint32_t past_generation; /* the newest that this node knew when it started */

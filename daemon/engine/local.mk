@@ -61,6 +61,7 @@ libclients_a_SOURCES = \
 	daemon/engine/addresses/address_link.c \
 	daemon/engine/addresses/address_serving.c \
 	daemon/engine/addresses/addresses.c daemon/engine/addresses/addresses.h \
+	daemon/engine/addresses/successor.c \
 	daemon/engine/addresses/kernel_message.c daemon/engine/addresses/kernel_message.h \
 	daemon/engine/addresses/kernel_watch.c daemon/engine/addresses/kernel_watch.h \
 	daemon/engine/addresses/conn_share.c daemon/engine/addresses/conn_share.h \

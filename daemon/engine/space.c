@@ -5,7 +5,8 @@
  *
  * Low: the log and `cotdb status` report that. Short: the next record that a client stores may not fit, and then it is
  * lost (core/records/lost.c). So this node leaves as for a clean stop, handing over what it owns, if there is another
- * node with enough space (core_can_leave()). Its supervisor starts it again when there is space here.
+ * node with enough space (core_can_leave()) that can take its users. Its supervisor starts it again when there is space
+ * here.
  *
  * A disk that refuses writes counts as short: otherwise this node would decline the commits of all nodes for ever.
  *
@@ -19,6 +20,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
+#include "addresses/addresses.h"
 #include "daemon/common/log.h"
 
 #define CHECK_MS     250U
@@ -156,6 +158,19 @@ static void watch_check(struct engine *e)
 		reserve_take(w, e->options->text[OPTION_volatile_dir]);
 }
 
+/* A node that is short of space too reports that it drains, and may leave as well */
+static bool has_successor(const struct engine *e)
+{
+	struct core_node_status n;
+
+	for (size_t i = 0; core_node_status(e->core, i, &n) == 0; i++)
+		if (n.pnn.v != e->pnn && n.state == CORE_NODE_ACTIVE &&
+		    (!n.is_draining || !e->runs_smbd[e->pnn]) &&
+		    successor_serves(e, e->pnn, n.pnn.v))
+			return true;
+	return false;
+}
+
 static void watch_again(void *data)
 {
 	struct engine *e = data;
@@ -165,7 +180,7 @@ static void watch_again(void *data)
 		return;
 	watch_check(e);
 	core_short(e->core, w->is_short);
-	if (w->is_short && core_can_leave(e->core))
+	if (w->is_short && core_can_leave(e->core) && has_successor(e))
 		watch_leave(e);
 	if (loop_timer_add(e->loop, CHECK_MS, e, watch_again, &w->timer) != 0)
 		log_error("cannot set a timer: free space in the database directories is no longer "

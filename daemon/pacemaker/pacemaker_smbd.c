@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* pacemaker_smbd.c: reports to the engine, for cotdb-watch, that the CIB has changed, and what it says of this node's
+/* pacemaker_smbd.c: reports to the engine, for cotdb-watch, that the CIB has changed, and what it says of
  * smbd */
 #include "config.h"
 #include "pacemaker.h"
@@ -9,6 +9,15 @@
 #include "daemon/cib/cib_passive.h"
 #include "daemon/common/serving.h"
 #include "daemon/samba/smb_conf.h"
+
+static bool runs_smbd(const struct cib *cib, const struct cib_node *n)
+{
+	for (size_t i = 0; i < cib->n_primitives; i++)
+		if (cib_is_smbd(&cib->primitives[i]) &&
+		    cib_history(n, &cib->primitives[i]).is_started)
+			return true;
+	return false;
+}
 
 void smbd_tell(struct pacemaker *p)
 {
@@ -38,5 +47,8 @@ void smbd_tell(struct pacemaker *p)
 	writer_u8(&w, (uint8_t)state);
 	writer_text(&w, path);
 	writer_u8(&w, cib_is_active_passive(cib));
+	for (const struct cib_node *n = cib->nodes; n < cib->nodes + cib->n_nodes; n++)
+		if (cib_node_id(n) != 0 && runs_smbd(cib, n))
+			writer_u32(&w, cib_node_id(n));
 	pacemaker_send(&w);
 }

@@ -140,7 +140,7 @@ int book_take_report(struct address_book *b, uint32_t pnn, struct slice report);
 bool book_settle(struct address_book *b);
 
 /* address_link.c: decides again, after book_settle(), which addresses are excluded from this node. others: the pnns of
- * the other nodes that are active. Returns when to call it again if nothing happens; UINT64_MAX: never. */
+ * the other nodes that could take them. Returns when to call it again if nothing happens; UINT64_MAX: never. */
 #define LINK_GRACE_MS 300U
 #define LINK_HOLD_MS  5000U
 uint64_t book_links_settle(struct address_book *b, const uint32_t *others, size_t n_others,

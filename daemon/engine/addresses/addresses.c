@@ -241,7 +241,8 @@ static void links_settle(struct engine *e)
 	s->book.awaits_fencing = false;
 	for (size_t i = 0; count < CORE_MAX_NODES && core_node_status(e->core, i, &n) == 0; i++) {
 		s->book.awaits_fencing |= n.is_pending;
-		if (n.pnn.v != e->pnn && n.state == CORE_NODE_ACTIVE)
+		if (n.pnn.v != e->pnn && n.state == CORE_NODE_ACTIVE &&
+		    successor_is_started(e, e->pnn, n.pnn.v))
 			others[count++] = n.pnn.v;
 	}
 	serving_settle(e, others, count, now_ms);

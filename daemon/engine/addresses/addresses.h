@@ -7,6 +7,7 @@
  *   address_book.c    the list, and all decisions: who has what, and what has changed
  *   address_link.c    which addresses have to stay off this node, because it has no link for them
  *   address_serving.c ... or because it cannot serve what another node can
+ *   successor.c       whether a node could take another one's users
  *   addresses.c       connects the book to the kernel, to other nodes, and to clients
  *
  * doc/design/pacemaker.md has the whole picture.
@@ -63,5 +64,10 @@ bool addresses_has_report(const struct engine *e, uint32_t pnn);
 void addresses_write_barred(const struct engine *e, struct writer *w);
 /* For answers and the status; NULL: there is none */
 const struct address_book *addresses_book(const struct engine *e);
+
+/* successor.c: whether Pacemaker could move the addresses of node `from` to the active node `to` */
+bool successor_is_started(const struct engine *e, uint32_t from, uint32_t to);
+/* Whether users could also work there, as far as the nodes' tests show */
+bool successor_serves(const struct engine *e, uint32_t from, uint32_t to);
 
 #endif

@@ -24,6 +24,7 @@
 #include <stdlib.h>
 #include "control_forward.h"
 #include "daemon/common/log.h"
+#include "daemon/engine/addresses/addresses.h"
 #include "daemon/engine/children/helpers.h"
 #include "daemon/engine/cluster/cluster.h"
 #include "daemon/engine/store/store.h"
@@ -146,7 +147,7 @@ static enum standby standby_next(const struct clients *s, uint32_t pnn)
 	return (enum standby)s->engine->standby[pnn];
 }
 
-/* Lists the other active nodes that are not known to be leaving; returns how many */
+/* Lists the other active nodes that can take this one's users, and are not known to be leaving; returns how many */
 static size_t others_staying(const struct clients *s, uint32_t pnn, uint32_t others[CORE_MAX_NODES])
 {
 	struct core_node_status n;
@@ -154,7 +155,8 @@ static size_t others_staying(const struct clients *s, uint32_t pnn, uint32_t oth
 
 	for (size_t i = 0; core_node_status(s->engine->core, i, &n) == 0; i++)
 		if (n.pnn.v != pnn && n.state == CORE_NODE_ACTIVE &&
-		    standby_next(s, n.pnn.v) == STANDBY_OFF)
+		    standby_next(s, n.pnn.v) == STANDBY_OFF &&
+		    successor_serves(s->engine, pnn, n.pnn.v))
 			others[count++] = n.pnn.v;
 	return count;
 }
@@ -286,8 +288,9 @@ int32_t control_standby(struct control_request *r, struct control_answer *a)
 	if (wanted != STANDBY_OFF && is == STANDBY_OFF) {
 		n_others = others_staying(r->clients, pnn, others);
 		if (n_others == 0)
-			return control_refuse(a, "this is the last active node; to stop it anyway, "
-						 "use crm node standby");
+			return control_refuse(
+			    a, "this is the last active node that serves; to stop it anyway, "
+			       "use crm node standby");
 	}
 	log_notice("the ctdb command puts a node %s | node=%s pid=%d", words[wanted],
 		   engine_node(e, pnn).text, (int)r->client->pid);
