@@ -20,7 +20,8 @@
  * Pacemaker is told when smbd ends by itself, before anything else is done: it needs a moment to
  * come with its stop, and finds all ended by then. crm_resource may wait for a cluster that is
  * busy, so a try that takes too long is ended and the next one begins: 52 seconds, then the next
- * monitor has to find out. What KILL does not end does not keep the keeper from telling.
+ * monitor has to find out. The agent's node attribute is deleted at the same time, so that Pacemaker
+ * moves the addresses before it begins a stop or start that may hang. What KILL does not end does not keep the keeper from telling.
  */
 #include "config.h"
 #include "keeper.h"
@@ -75,6 +76,7 @@ struct keeper {
 	int alive[2];	/* the pipe that is the daemons' standard input */
 	pid_t pid[KEEPER_DAEMONS]; /* 0: not started, or gone */
 	pid_t teller;		   /* crm_resource */
+	pid_t withdrawer;	   /* attrd_updater */
 	int tells_left;
 	uint64_t tell_at_ms, tell_until_ms; /* the next try; the end of this one */
 	bool is_asked;			    /* to stop */
@@ -213,11 +215,28 @@ static void tell_pacemaker(struct keeper *k)
 	(void)close(null);
 }
 
+static void attribute_withdraw(struct keeper *k)
+{
+	char name[NAME_MAX];
+	char *argv[] = { (char *)(uintptr_t) "attrd_updater", (char *)(uintptr_t) "--name", name,
+			 (char *)(uintptr_t) "--delete", NULL };
+	int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+
+	if (null < 0)
+		return;
+	(void)snprintf(name, sizeof(name), "smbd-%.*s", (int)strcspn(k->o->name, ":"), k->o->name);
+	k->withdrawer = spawn(null, null, argv);
+	if (k->withdrawer < 0)
+		k->withdrawer = 0;
+	(void)close(null);
+}
+
 static void tell_begin(struct keeper *k)
 {
 	k->restart_until_ms = 0;
 	if (k->o->node != NULL && k->has_started) {
 		k->tells_left = TELL_TRIES;
+		attribute_withdraw(k);
 		tell_pacemaker(k);
 	}
 }
@@ -281,6 +300,8 @@ static void reap(struct keeper *k)
 	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
 		if (pid == k->teller)
 			teller_ended(k, status);
+		if (pid == k->withdrawer)
+			k->withdrawer = 0;
 		for (int i = 0; i < KEEPER_DAEMONS; i++) {
 			if (pid == k->pid[i])
 				daemon_ended(k, i, status);
@@ -307,15 +328,15 @@ static void on_signal(struct keeper *k)
 	reap(k);
 }
 
-/* What is below the keeper and has to end: all but the one that talks to Pacemaker, as long as it
- * has time for that */
+/* What is below the keeper and has to end: all but those that talk to Pacemaker, as long as they
+ * have time for that */
 static int remaining(struct keeper *k, struct process_list *l)
 {
 	bool may_tell = !k->is_asked && awake_ms(k) < k->tell_until_ms;
 	int error = process_descendants(&k->self, l);
 
 	for (size_t i = 0; i < l->n && may_tell; i++) {
-		if (l->p[i].pid == k->teller)
+		if (l->p[i].pid == k->teller || l->p[i].pid == k->withdrawer)
 			l->p[i--] = l->p[--l->n];
 	}
 	return error;
@@ -363,7 +384,8 @@ static bool is_told(struct keeper *k)
 
 	if (k->is_asked) /* Pacemaker knows; the one that tells it is ended with the others */
 		return true;
-	if (k->teller > 0) /* a process that KILL does not end is not waited for */
+	/* A process that KILL does not end is not waited for */
+	if (k->teller > 0 || (k->withdrawer > 0 && k->tells_left == 0))
 		return now >= k->tell_until_ms + KILLED_MS;
 	if (k->tells_left > 0 && now >= k->tell_at_ms)
 		tell_pacemaker(k);

@@ -178,6 +178,14 @@ enum address_nic cib_address_nic(const struct cib *cib, const struct cib_primiti
 				 const char *node, char nic[CIB_NIC_SIZE]);
 /* Whether a rule on its link could be written for that address, and there is none */
 bool cib_lacks_link_rule(const struct cib *cib, const struct cib_primitive *p);
+/* While smbd serves, its agent sets a node attribute to 1. The name is this and the id of the primitive. */
+#define CIB_SMBD_ATTRIBUTE "smbd-"
+/* Whether a rule keeps the address off the nodes without that attribute */
+bool cib_has_ready_rule(const struct cib *cib, const struct cib_primitive *address,
+			const struct cib_primitive *smbd);
+/* Whether such a rule would work: smbd is a clone of cotdb's agent, and has the attribute wherever it is started. The
+ * agent of release 0.1 does not set it. */
+bool cib_smbd_is_announced(const struct cib *cib, const struct cib_primitive *smbd);
 
 /* Nodes (cib_node.c); NULL: there is none such */
 const struct cib_node *cib_node_of(const struct cib *cib, uint32_t nodeid);

@@ -142,6 +142,25 @@ static bool is_start(const char *action)
 	       strcasecmp(action, "promote") == 0;
 }
 
+static bool is_stop(const char *action)
+{
+	return action != NULL && strcasecmp(action, "stop") == 0;
+}
+
+/* then-action defaults to first-action (unpack_simple_rsc_order()) */
+bool cib_order_is_for_stops(const xmlNode *order)
+{
+	const char *then = attr_of(order, "then-action");
+
+	if (child_of(order, "resource_set") == NULL)
+		return is_stop(attr_of(order, "action")) ||
+		       (is_stop(attr_of(order, "first-action")) && (then == NULL || is_stop(then)));
+	FOR_EACH_CHILD (set, order, "resource_set")
+		if (!is_stop(attr_of(set, "action")))
+			return false;
+	return true;
+}
+
 /* Whether this order constraint, or one of its sets, counts. An order that is not symmetrical does not hold for
  * stopping. */
 static bool order_counts(const struct cib_graph *g, const xmlNode *order)
@@ -150,10 +169,12 @@ static bool order_counts(const struct cib_graph *g, const xmlNode *order)
 
 	if (kind == NULL && attr_of(order, "score") != NULL)
 		kind = cib_score(attr_of(order, "score")) == 0 ? "Optional" : NULL;
+	if (kind != NULL && strcasecmp(kind, "Serialize") == 0)
+		return false;
+	if (cib_order_is_for_stops(order) || g->relation == CIB_STOPS_FIRST)
+		return cib_order_is_for_stops(order) && g->relation == CIB_STOPS_FIRST;
 	if (!is_start(attr_of(order, "first-action")) || !is_start(attr_of(order, "then-action")) ||
 	    !is_start(attr_of(order, "action")))
-		return false;
-	if (kind != NULL && strcasecmp(kind, "Serialize") == 0)
 		return false;
 	return g->relation == CIB_AFTER || ((kind == NULL || strcasecmp(kind, "Optional") != 0) &&
 					    cib_is_true(attr_of(order, "symmetrical"), true));
@@ -161,7 +182,8 @@ static bool order_counts(const struct cib_graph *g, const xmlNode *order)
 
 static bool is_about_places(const struct cib_graph *g)
 {
-	return g->relation != CIB_AFTER && g->relation != CIB_NEEDS;
+	return g->relation != CIB_AFTER && g->relation != CIB_NEEDS &&
+	       g->relation != CIB_STOPS_FIRST;
 }
 
 /* Whether the colocation means the same node (not just the same value of a node attribute), and applies to any
@@ -187,6 +209,15 @@ static bool colocation_counts(const struct cib_graph *g, const xmlNode *colocati
 	       (g->relation == CIB_ONLY_WITH ? 1000000 : 1);
 }
 
+/* The same as follow() for a constraint. One about stops names the dependent resource first. */
+static void link_add(struct cib_graph *g, size_t first, size_t then)
+{
+	if (g->relation == CIB_STOPS_FIRST)
+		follow(g, then, first);
+	else
+		follow(g, first, then);
+}
+
 static void sets_add(struct cib_graph *g, const xmlNode *constraint)
 {
 	bool is_place = is_about_places(g);
@@ -204,11 +235,11 @@ static void sets_add(struct cib_graph *g, const xmlNode *constraint)
 
 			contain(g, point, member);
 			if (is_chain && before != SIZE_MAX)
-				follow(g, before, member);
+				link_add(g, before, member);
 			before = member;
 		}
 		if (is_row && last != SIZE_MAX)
-			follow(g, is_place ? point : last, is_place ? last : point);
+			link_add(g, is_place ? point : last, is_place ? last : point);
 		last = point;
 	}
 }
@@ -226,7 +257,7 @@ static void constraints_add(struct cib_graph *g, const xmlNode *constraints)
 		if (first == NULL || then == NULL)
 			sets_add(g, n);
 		else if (!is_place || colocation_counts(g, n, NULL))
-			follow(g, point_of(g, first), point_of(g, then));
+			link_add(g, point_of(g, first), point_of(g, then));
 	}
 }
 

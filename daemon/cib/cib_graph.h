@@ -11,11 +11,15 @@
 enum cib_relation {
 	CIB_AFTER, /* it starts after the other one, if both are to start (kind=Optional and more) */
 	CIB_NEEDS, /* it starts only after the other one, and stops before it (kind=Mandatory) */
-	CIB_WITH,  /* it must or prefers to run where the other one does */
-	CIB_ONLY_WITH, /* it runs only where the other one does */
-	CIB_BESIDE,    /* as CIB_WITH, or it is in one group with something that has the relation */
-	CIB_UNDER,     /* as CIB_BESIDE, the other way: the other one runs where it does */
+	CIB_STOPS_FIRST, /* it stops before the other one, by an order that is about stops */
+	CIB_WITH,	 /* it must or prefers to run where the other one does */
+	CIB_ONLY_WITH,	 /* it runs only where the other one does */
+	CIB_BESIDE, /* as CIB_WITH, or it is in one group with something that has the relation */
+	CIB_UNDER,  /* as CIB_BESIDE, the other way: the other one runs where it does */
 };
+
+/* Whether all actions of the <rsc_order>, or of one of its sets, are stops */
+bool cib_order_is_for_stops(const struct _xmlNode *order);
 
 struct cib_graph;
 /* Borrows the CIB for as long as it lives; NULL: no memory */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* cib_link.c: which interface an address needs on a node, and whether a rule moves it when that has no link */
+/* cib_link.c: which interface an address needs on a node, and whether rules keep it off nodes without a link or smbd */
 #include "config.h"
 
 #include <stdio.h>
@@ -67,5 +67,57 @@ bool cib_lacks_link_rule(const struct cib *cib, const struct cib_primitive *p)
 			    cib_location_is_about(cib, location, p))
 				return false;
 	}
+	return true;
+}
+
+/* ---- the node attribute of smbd's agent ---- */
+
+static bool is_value(const xmlNode *n, const char *name, const char *value)
+{
+	return attr_of(n, name) != NULL && strcmp(attr_of(n, name), value) == 0;
+}
+
+/* Whether the rule bans all nodes without that attribute */
+static bool asks_for_smbd(const xmlNode *rule, const struct cib_primitive *smbd)
+{
+	const xmlNode *first = child_of(rule, NULL);
+
+	if (first == NULL || cib_score(attr_of(rule, "score")) > cib_score("-INFINITY") ||
+	    (next_of(first->next, NULL) != NULL && !is_value(rule, "boolean-op", "or")))
+		return false;
+	FOR_EACH_CHILD (e, rule, "expression") {
+		const char *id = behind(attr_of(e, "attribute"), CIB_SMBD_ATTRIBUTE);
+
+		if (id != NULL && strcmp(id, smbd->id) == 0 &&
+		    (is_value(e, "operation", "not_defined") ||
+		     (is_value(e, "operation", "ne") && is_value(e, "value", "1"))))
+			return true;
+	}
+	return false;
+}
+
+bool cib_has_ready_rule(const struct cib *cib, const struct cib_primitive *address,
+			const struct cib_primitive *smbd)
+{
+	FOR_EACH_CHILD (location, child_of(cib_configuration(cib), "constraints"), "rsc_location") {
+		FOR_EACH_CHILD (rule, smbd->id != NULL ? location : NULL, "rule")
+			if (asks_for_smbd(cib_rule_resolve(cib, rule), smbd) &&
+			    cib_location_is_about(cib, location, address))
+				return true;
+	}
+	return false;
+}
+
+bool cib_smbd_is_announced(const struct cib *cib, const struct cib_primitive *smbd)
+{
+	char name[CIB_NAME_SIZE + sizeof(CIB_SMBD_ATTRIBUTE)];
+
+	if (smbd->id == NULL || smbd->clone_id == NULL || smbd->provider == NULL ||
+	    strcmp(smbd->provider, "cotdb") != 0)
+		return false;
+	(void)snprintf(name, sizeof(name), CIB_SMBD_ATTRIBUTE "%s", smbd->id);
+	for (const struct cib_node *n = cib->nodes; n < cib->nodes + cib->n_nodes; n++)
+		if (cib_history(n, smbd).is_started && cib_node_value(n, name) == NULL)
+			return false;
 	return true;
 }

@@ -29,12 +29,14 @@ enum role {
 	ROLE_WITNESS
 };
 
+#define RELATIONS (CIB_WITH + 1)
+
 struct service {
 	const struct check *c;
 	size_t n; /* number of primitives */
 	enum role *role;
-	bool *from, *reached[3], *bound; /* reached: by enum cib_relation */
-	struct cib_graph *graph[3];
+	bool *from, *reached[RELATIONS], *bound; /* reached: by enum cib_relation */
+	struct cib_graph *graph[RELATIONS];
 };
 
 static bool is_agent(const struct cib_primitive *p, const char *provider, const char *type)
@@ -108,7 +110,7 @@ static bool role_relations_find(struct service *s, enum role role)
 		has_any |= s->from[i];
 	}
 	return has_any && relation_find(s, CIB_AFTER) && relation_find(s, CIB_NEEDS) &&
-	       relation_find(s, CIB_WITH);
+	       relation_find(s, CIB_STOPS_FIRST) && relation_find(s, CIB_WITH);
 }
 
 static const struct cib_primitive *first_of(const struct service *s, enum role role)
@@ -245,6 +247,31 @@ static void check_link_rule(const struct service *s, const struct cib_primitive 
 	fix_add_link_rule(s->c->f, p->id);
 }
 
+/* An address that no order starts after smbd needs a rule for its start, and an order for its stop */
+static void check_address_order(const struct service *s, size_t i)
+{
+	const struct cib_primitive *p = &s->c->cib->primitives[i], *smbd = first_of(s, ROLE_SMBD);
+	bool has_rule = false;
+
+	for (size_t k = 0; k < s->n; k++)
+		has_rule |= s->role[k] == ROLE_SMBD &&
+			    cib_has_ready_rule(s->c->cib, p, &s->c->cib->primitives[k]);
+	if (!has_rule && (p->clone_id != NULL || !cib_smbd_is_announced(s->c->cib, smbd))) {
+		order_report(s, p, smbd, "Optional");
+		return;
+	}
+	if (!has_rule) {
+		cib_findings_add(s->c->f, CIB_RULE_NOT_ORDERED, 0, "%s must start after %s",
+				 shown(outermost_id(p)), shown(outermost_id(smbd)));
+		fix_add_ready_rule(s->c->f, outermost_id(p), smbd->id);
+	}
+	if (!s->reached[CIB_STOPS_FIRST][i]) {
+		cib_findings_add(s->c->f, CIB_RULE_NOT_ORDERED, 0, "%s must stop before %s",
+				 shown(outermost_id(p)), shown(outermost_id(smbd)));
+		fix_add_stop_order(s->c->f, outermost_id(p), outermost_id(smbd));
+	}
+}
+
 static void check_addresses(struct service *s)
 {
 	bool is_any_served = false, *is_movable = s->from;
@@ -266,7 +293,7 @@ static void check_addresses(struct service *s)
 		if (is_movable[i])
 			check_link_rule(s, p);
 		if (s->reached[CIB_WITH][i] && !s->reached[CIB_AFTER][i])
-			order_report(s, p, first_of(s, ROLE_SMBD), "Optional");
+			check_address_order(s, i);
 		if (!s->reached[CIB_WITH][i] && !s->bound[i]) {
 			size_t before = s->c->f->n;
 
@@ -276,6 +303,8 @@ static void check_addresses(struct service *s)
 		}
 	}
 	check_stickiness(s, is_movable);
+	if (cib_smbd_is_announced(s->c->cib, first_of(s, ROLE_SMBD)))
+		check_start_orders(s->c, first_of(s, ROLE_SMBD), s->reached[CIB_WITH]);
 }
 
 /* The witness resource stops before an address only if it starts after it */
@@ -313,7 +342,7 @@ void check_service(const struct check *c)
 	s.from = calloc(s.n + 1, sizeof(bool));
 	s.bound = calloc(s.n + 1, sizeof(bool));
 	is_ready = s.role != NULL && s.from != NULL && s.bound != NULL;
-	for (size_t i = 0; i < 3; i++) {
+	for (size_t i = 0; i < RELATIONS; i++) {
 		s.reached[i] = calloc(s.n + 1, sizeof(bool));
 		s.graph[i] = cib_graph_new(c->cib, (enum cib_relation)i);
 		is_ready = is_ready && s.reached[i] != NULL && s.graph[i] != NULL;
@@ -335,7 +364,7 @@ void check_service(const struct check *c)
 	} else {
 		c->f->is_out_of_memory = true;
 	}
-	for (size_t i = 0; i < 3; i++) {
+	for (size_t i = 0; i < RELATIONS; i++) {
 		free(s.reached[i]);
 		cib_graph_free(s.graph[i]);
 	}

@@ -63,7 +63,7 @@ static xmlNode *child_get(xmlNode *parent, const char *name)
 	return n;
 }
 
-/* cotdb's agent for smbd sets a node attribute while it runs, which attracts the addresses */
+/* cotdb's agent for smbd sets a node attribute while it runs, which the addresses' rules ask for */
 static void smbd_announce(xmlNode *state, const char *id, bool runs)
 {
 	char *name = text_format("smbd-%s", id);

@@ -41,6 +41,65 @@ void fix_add_order(struct cib_findings *f, const char *kind, const char *first, 
 	free(id);
 }
 
+void fix_add_stop_order(struct cib_findings *f, const char *first, const char *then)
+{
+	struct layout_plan plan = { .n = 0 };
+	char *id = text_format("o_%s_%s", name_of(first), name_of(then));
+
+	(void)layout_stop_order(&plan, id, name_of(first), name_of(then));
+	fix_by_plan(f, &plan);
+	free(id);
+}
+
+void fix_plan_ready_rule(struct layout_plan *plan, const char *address, const char *smbd_primitive)
+{
+	char *id = text_format("l_%s_ready", name_of(address));
+
+	(void)layout_ready_rule(plan, id, name_of(address), name_of(smbd_primitive));
+	free(id);
+}
+
+void fix_add_ready_rule(struct cib_findings *f, const char *address, const char *smbd_primitive)
+{
+	struct layout_plan plan = { .n = 0 };
+
+	fix_plan_ready_rule(&plan, address, smbd_primitive);
+	fix_by_plan(f, &plan);
+}
+
+/* The caller frees the result */
+static char *replacement_commands(const struct layout_plan *plan, enum layout_tool tool)
+{
+	char *order = layout_command(plan->object[0], tool),
+	     *all =
+		 text_format("%s %s && %s",
+			     tool == LAYOUT_CRM ? "crm configure delete" : "pcs constraint delete",
+			     cib_word(plan->object[0]->id).text, order);
+
+	for (size_t i = plan->n; i-- > 1 && strlen(all) < CIB_FIX_SIZE;) {
+		char *one = layout_command(plan->object[i], tool), *rest = all;
+
+		all = text_format("%s && %s", one, rest);
+		free(rest);
+		free(one);
+	}
+	free(order);
+	return all;
+}
+
+void fix_replace_order(struct cib_findings *f, const struct layout_plan *plan)
+{
+	char *problem = layout_problem(plan, LAYOUT_PCS),
+	     *crm = replacement_commands(plan, LAYOUT_CRM),
+	     *pcs = replacement_commands(plan, LAYOUT_PCS);
+
+	if (problem == NULL)
+		cib_findings_cure(f, "%s; with pcs: %s", crm, pcs);
+	free(pcs);
+	free(crm);
+	free(problem);
+}
+
 void fix_add_colocation(struct cib_findings *f, const char *resource, const char *with)
 {
 	struct layout_plan plan = { .n = 0 };

@@ -12,6 +12,7 @@ libcheck_a_SOURCES = \
 	tools/check/cib_resource.c \
 	tools/check/cib_schema.c \
 	tools/check/cib_service.c \
+	tools/check/cib_waits.c \
 	tools/check/corosync_addresses.c \
 	tools/check/daemons.c \
 	tools/check/databases.c \

@@ -83,13 +83,18 @@ static void own_link_rule_add(struct layout_plan *plan, const char *address)
 	free(id);
 }
 
-static void own_rules_add(struct layout_plan *plan, const char *address, const char *smbd_primitive)
+static void own_rules_add(struct layout_plan *plan, const struct layout_spec *spec,
+			  const char *address, const char *smbd_primitive)
 {
-	char *id = text_format("l_%s_served", stem(address));
+	char *served = text_format("l_%s_served", stem(address)),
+	     *ready = text_format("l_%s_ready", stem(address));
 
-	(void)layout_served_rule(plan, id, address, smbd_primitive);
+	(void)layout_served_rule(plan, served, address, smbd_primitive);
+	if (!spec->has_start_order)
+		(void)layout_ready_rule(plan, ready, address, smbd_primitive);
 	own_link_rule_add(plan, address);
-	free(id);
+	free(ready);
+	free(served);
 }
 
 /* Takes id. Of these addresses, each keeps away from those before it, so a new one finds the emptiest node. */
@@ -182,14 +187,23 @@ static void apart_sets_add(struct layout_plan *plan, const struct layout_spec *s
 	free(subnets);
 }
 
-/* The order is Optional: otherwise each restart of smbd would remove the addresses */
+/* What starts after a clone waits for the clone's pending starts on all nodes (action_for_ordering() of Pacemaker 2.1.5
+ * and 3.0). So only the stops are ordered, and the address's rule keeps it off a node until smbd serves there. The order
+ * is Optional: otherwise a stop of smbd would also stop the addresses of other nodes. */
+static struct layout_object *order_add(struct layout_plan *plan, const struct layout_spec *spec,
+				       const char *id, const char *smbd, const char *address)
+{
+	return spec->has_start_order ? layout_order(plan, id, "Optional", smbd, address)
+				     : layout_stop_order(plan, id, address, smbd);
+}
+
 static void shared_constraints_add(struct layout_plan *plan, const struct layout_spec *spec,
 				   char *const *ids)
 {
 	const char *smbd = layout_ids(spec).smbd_clone;
 	struct layout_object *order, *place;
 
-	order = layout_order(plan, LAYOUT_IPS_ORDER, "Optional", smbd, ids[0]);
+	order = order_add(plan, spec, LAYOUT_IPS_ORDER, smbd, ids[0]);
 	place = layout_colocation(plan, LAYOUT_IPS_PLACE, ids[0], smbd);
 	for (size_t i = 1; i < spec->n_addresses; i++) {
 		layout_member(order, ids[i]);
@@ -216,7 +230,7 @@ void layout_addresses(struct layout_plan *plan, const struct layout_spec *spec)
 		if (spec->is_active_passive)
 			own_link_rule_add(plan, ids[i]);
 		else
-			own_rules_add(plan, ids[i], layout_ids(spec).smbd);
+			own_rules_add(plan, spec, ids[i], layout_ids(spec).smbd);
 	}
 	for (size_t i = first; i < plan->n; i++)
 		plan->object[i]->replaces = has_old;
@@ -238,9 +252,9 @@ void layout_addresses_long(struct layout_plan *plan, const struct layout_spec *s
 		order = text_format("o_smbd_%s", stem(ids[i]));
 		place = text_format("l_%s_smbd", stem(ids[i]));
 		primitive_add(plan, spec, &spec->addresses[i], ids[i]);
-		(void)layout_order(plan, order, "Optional", smbd, ids[i]);
+		(void)order_add(plan, spec, order, smbd, ids[i]);
 		(void)layout_colocation(plan, place, ids[i], smbd);
-		own_rules_add(plan, ids[i], smbd_primitive);
+		own_rules_add(plan, spec, ids[i], smbd_primitive);
 		before = set_before(ids, subnets, i, set);
 		if (before > 0)
 			apart_add(plan, text_format("l_%s_apart", stem(ids[i])), set, before)

@@ -41,10 +41,10 @@ static const struct {
   "# connections. `cotdb addresses add` configures further ones.\n"
   "# CHANGE: ip, cidr_netmask and nic, twice\n" },
 	{ LAYOUT_IPS_ORDER,
-  "# An address is where smbd runs, each on a node of its own if there are enough\n" },
+  "# An address stops before smbd. It is where smbd runs, each on a node of its own if there are enough.\n" },
 	{ "l_ip1_served",
-  "# It stays where smbd serves it until smbd runs elsewhere, too, and leaves a node whose interface for it has lost\n"
-  "# its link. cotdb sets these node attributes.\n" },
+  "# It runs on a node only while smbd serves there, and leaves a node whose interface for it has lost its link.\n"
+  "# cotdb sets these node attributes; their names end with the id of a primitive.\n" },
 	{ "p_witness", "" },
 	{ "o_ip1_witness",
   "# What starts after an address stops before it. Optional: an address that moves alone leaves the clone as it is\n" },

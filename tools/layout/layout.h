@@ -9,10 +9,11 @@
  *     primitive p_fs, p_cotdb and p_smbd, each with a clone: c_fs, c_cotdb, c_smbd
  *     order o_stack Mandatory: c_fs c_cotdb c_smbd
  *     colocation l_stack inf: ( c_smbd ) ( c_cotdb ) ( c_fs )
- *     primitive p_ip1 ocf:heartbeat:IPaddr2 ...                   these three for each address
+ *     primitive p_ip1 ocf:heartbeat:IPaddr2 ...                   these four for each address
  *     location l_ip1_served p_ip1 rule 1000: smbd-p_smbd eq 1
+ *     location l_ip1_ready p_ip1 rule -inf: smbd-p_smbd ne 1
  *     location l_ip1_link p_ip1 rule -inf: cotdb-link-p_ip1 eq down
- *     order o_ips Optional: c_smbd ( p_ip1 p_ip2 )
+ *     order o_ips Optional: ( p_ip1:stop p_ip2:stop ) c_smbd:stop symmetrical=false
  *     colocation l_ips inf: ( p_ip1 p_ip2 ) c_smbd
  *     colocation l_ip_apart -5: p_ip2 p_ip1                       one for each subnet
  *
@@ -119,6 +120,9 @@ struct layout_spec {
 	size_t n_cotdb_params, n_smbd_params;
 	const struct layout_address *addresses;
 	size_t n_addresses;
+	/* An order makes the addresses start after smbd, as up to release 0.5. That needs no node attribute, but they wait
+	 * for the starts on all nodes. */
+	bool has_start_order;
 	const char *stickiness;				 /* of the addresses */
 	unsigned int start_s, stop_s, monitor_timeout_s; /* of cotdb */
 	unsigned int smbd_monitor_s;			 /* the interval */
@@ -178,8 +182,10 @@ struct layout_object {
 	/* What the members start after, or are placed with. NULL in an order or colocation: each needs the one before */
 	char *base;
 	bool is_promoted; /* ... as its promoted instance */
-	char *role;	  /* of a colocation's one member; NULL: any */
-	char *score;	  /* as in the CIB: "-INFINITY"; of an order: "Mandatory" or "Optional" */
+	bool
+	    is_for_stops; /* of an order with a base: the members stop before it, and start regardless of it */
+	char *role;  /* of a colocation's one member; NULL: any */
+	char *score; /* as in the CIB: "-INFINITY"; of an order: "Mandatory" or "Optional" */
 	/* A location is about its member or a pattern, and has a rule: attribute, comparison, value */
 	char *pattern, *attribute, *comparison;
 	char *value; /* also of a property */
@@ -234,9 +240,15 @@ struct layout_object *layout_order(struct layout_plan *plan, const char *id, con
 				   const char *first, const char *then);
 struct layout_object *layout_colocation(struct layout_plan *plan, const char *id,
 					const char *resource, const char *with);
-/* The address leaves a node without a link; it prefers nodes on which that primitive of smbd serves */
+/* An optional order that applies only to stops */
+struct layout_object *layout_stop_order(struct layout_plan *plan, const char *id, const char *first,
+					const char *then);
+/* The address leaves a node without a link. It runs only on nodes where that primitive of smbd serves. It prefers
+ * them. */
 struct layout_object *layout_link_rule(struct layout_plan *plan, const char *id,
 				       const char *address);
+struct layout_object *layout_ready_rule(struct layout_plan *plan, const char *id,
+					const char *address, const char *smbd_primitive);
 struct layout_object *layout_served_rule(struct layout_plan *plan, const char *id,
 					 const char *address, const char *smbd_primitive);
 /* most: its clone-max, or 0 */

@@ -153,6 +153,15 @@ struct layout_object *layout_order(struct layout_plan *plan, const char *id, con
 	return o;
 }
 
+struct layout_object *layout_stop_order(struct layout_plan *plan, const char *id, const char *first,
+					const char *then)
+{
+	struct layout_object *o = layout_order(plan, id, "Optional", then, first);
+
+	o->is_for_stops = true;
+	return o;
+}
+
 struct layout_object *layout_colocation(struct layout_plan *plan, const char *id,
 					const char *resource, const char *with)
 {
@@ -208,14 +217,30 @@ struct layout_object *layout_link_rule(struct layout_plan *plan, const char *id,
 	return o;
 }
 
-/* The score is above the stickiness, so an address does not stay on a node whose smbd has yet to start */
-struct layout_object *layout_served_rule(struct layout_plan *plan, const char *id,
-					 const char *address, const char *smbd_primitive)
+static struct layout_object *smbd_rule(struct layout_plan *plan, const char *id,
+				       const char *address, const char *smbd_primitive,
+				       const char *score, const char *comparison)
 {
 	char *attribute = text_format("smbd-%s", smbd_primitive);
-	struct layout_object *o = layout_rule(plan, id, "1000", attribute, "eq", "1");
+	struct layout_object *o = layout_rule(plan, id, score, attribute, comparison, "1");
 
 	layout_member(o, address);
 	free(attribute);
 	return o;
+}
+
+/* "ne" also holds where the attribute is not set (pe__eval_attr_expr() of Pacemaker 2.1.5, evaluate_attr_comparison()
+ * of 3.0) */
+struct layout_object *layout_ready_rule(struct layout_plan *plan, const char *id,
+					const char *address, const char *smbd_primitive)
+{
+	return smbd_rule(plan, id, address, smbd_primitive, "-INFINITY", "ne");
+}
+
+/* The score keeps a node's sum positive, from which the addresses' colocations subtract; Pacemaker takes a negative sum
+ * for a ban. It is also above the stickiness, so beside a start order an address leaves a node whose smbd is down. */
+struct layout_object *layout_served_rule(struct layout_plan *plan, const char *id,
+					 const char *address, const char *smbd_primitive)
+{
+	return smbd_rule(plan, id, address, smbd_primitive, "1000", "eq");
 }

@@ -158,8 +158,24 @@ static void crm_apart(struct line *l, const struct layout_object *o)
 	}
 }
 
+static void crm_stop_order(struct line *l, const struct layout_object *o)
+{
+	if (o->n_members > 1)
+		put(l, "(");
+	for (size_t i = 0; i < o->n_members; i++)
+		word(l, "%s:stop", o->members[i]);
+	if (o->n_members > 1)
+		put(l, ")");
+	word(l, "%s:stop", o->base);
+	put(l, "symmetrical=false");
+}
+
 static void crm_order(struct line *l, const struct layout_object *o)
 {
+	if (o->is_for_stops) {
+		crm_stop_order(l, o);
+		return;
+	}
 	if (o->base == NULL) {
 		members_put(l, o);
 		return;
@@ -271,10 +287,30 @@ static void pcs_base_set(struct line *l, const struct layout_object *o)
 	word(l, "%s", o->base);
 }
 
+static void pcs_stop_order(struct line *l, const struct layout_object *o)
+{
+	if (o->n_members > 1) {
+		pcs_set(l, o, false);
+		put(l, "action=stop");
+		pcs_base_set(l, o);
+		put(l, "action=stop");
+		line_break(l);
+		put(l, "setoptions");
+	} else {
+		put(l, "stop");
+		members_put(l, o);
+		put(l, "then stop");
+		word(l, "%s", o->base);
+	}
+	put(l, "symmetrical=false");
+}
+
 static void pcs_order(struct line *l, const struct layout_object *o)
 {
 	pcs_head(l, "constraint order");
-	if (o->n_members > 1) {
+	if (o->is_for_stops) {
+		pcs_stop_order(l, o);
+	} else if (o->n_members > 1) {
 		if (o->base != NULL)
 			pcs_base_set(l, o);
 		pcs_set(l, o, o->base == NULL);

@@ -119,7 +119,7 @@ static void container_fill(struct merge *m, xmlNode *n, const struct layout_obje
 
 /* ---- constraints ---- */
 
-static void set_add(xmlNode *n, char *const *ids, size_t count, bool is_sequential)
+static xmlNode *set_add(xmlNode *n, char *const *ids, size_t count, bool is_sequential)
 {
 	char number[24];
 	xmlNode *set;
@@ -130,11 +130,30 @@ static void set_add(xmlNode *n, char *const *ids, size_t count, bool is_sequenti
 		attr(set, "sequential", "false");
 	for (size_t i = 0; i < count; i++)
 		attr(child_add(set, "resource_ref"), "id", "%s", ids[i]);
+	return set;
+}
+
+static void stop_order_fill(xmlNode *n, const struct layout_object *o)
+{
+	attr(n, "symmetrical", "false");
+	if (o->n_members > 1) {
+		attr(set_add(n, o->members, o->n_members, false), "action", "stop");
+		attr(set_add(n, &o->base, 1, true), "action", "stop");
+		return;
+	}
+	attr(n, "first", "%s", o->members[0]);
+	attr(n, "first-action", "stop");
+	attr(n, "then", "%s", o->base);
+	attr(n, "then-action", "stop");
 }
 
 static void order_fill(xmlNode *n, const struct layout_object *o)
 {
 	attr(n, "kind", "%s", o->score);
+	if (o->is_for_stops) {
+		stop_order_fill(n, o);
+		return;
+	}
 	if (o->n_members > 1) {
 		if (o->base != NULL)
 			set_add(n, &o->base, 1, true);

@@ -511,16 +511,23 @@ static void links_write(struct migrate_old *old, struct migrate_writer *w, const
 static void served_write(struct migrate_writer *w, const struct migrate_served *s, bool prefers)
 {
 	char *after = text_format("o_smbd_%s", s->id), *with = text_format("l_%s_smbd", s->id),
-	     *served = text_format("l_%s_served", s->id);
+	     *served = text_format("l_%s_served", s->id), *ready = text_format("l_%s_ready", s->id);
 	struct layout_plan plan = { .n = 0 };
+	/* The rule would keep smbd from starting at all, if that has to run where the address does */
+	const bool is_free = s->needs_order && s->needs_colocation;
 
-	if (s->needs_order)
+	if (is_free)
+		(void)layout_stop_order(&plan, after, s->id, SMBD);
+	else if (s->needs_order)
 		(void)layout_order(&plan, after, "Optional", SMBD, s->id);
 	if (s->needs_colocation)
 		(void)layout_colocation(&plan, with, s->id, SMBD);
 	if (prefers)
 		(void)layout_served_rule(&plan, served, s->id, LAYOUT_SMBD);
+	if (is_free)
+		(void)layout_ready_rule(&plan, ready, s->id, LAYOUT_SMBD);
 	migrate_write_plan(w, &plan);
+	free(ready);
 	free(after);
 	free(with);
 	free(served);

@@ -10,6 +10,7 @@
 #include <arpa/inet.h>
 #include <stdlib.h>
 #include <libxml/parser.h>
+#include "daemon/cib/cib_graph.h"
 #include "tools/common/service_address.h"
 
 #define STICKINESS_LEAST 100	/* less would not outweigh the scores that spread the addresses */
@@ -145,11 +146,12 @@ static bool has_only_addresses(const struct insertion *in, const xmlNode *set)
 /* Whether a constraint between two resources says the same when it is written with sets */
 static bool fits_sets(const xmlNode *pair)
 {
-	static const char *const defaults[][2] = { { "first-action", "start" },
-						   { "then-action", "start" },
-						   { "rsc-role", "Started" },
-						   { "with-rsc-role", "Started" },
-						   { "node-attribute", "#uname" } };
+	const char *action = cib_order_is_for_stops(pair) ? "stop" : "start";
+	const char *const defaults[][2] = { { "first-action", action },
+					    { "then-action", action },
+					    { "rsc-role", "Started" },
+					    { "with-rsc-role", "Started" },
+					    { "node-attribute", "#uname" } };
 
 	for (size_t i = 0; i < sizeof(defaults) / sizeof(defaults[0]); i++) {
 		const char *value = attr_of(pair, defaults[i][0]);
@@ -167,7 +169,8 @@ static void member_add(xmlNode *set, const char *id)
 }
 
 /* Moves the resource that an attribute of the constraint names into a new set. */
-static void set_make(xmlNode *constraint, const char *attribute, bool is_sequential)
+static void set_make(xmlNode *constraint, const char *attribute, bool is_sequential,
+		     bool is_for_stops)
 {
 	char *id =
 	    text_format("%s-%lu", attr_of(constraint, "id"), xmlChildElementCount(constraint));
@@ -176,29 +179,47 @@ static void set_make(xmlNode *constraint, const char *attribute, bool is_sequent
 	(void)xmlSetProp(set, BAD_CAST "id", BAD_CAST id);
 	if (!is_sequential)
 		(void)xmlSetProp(set, BAD_CAST "sequential", BAD_CAST "false");
+	if (is_for_stops)
+		(void)xmlSetProp(set, BAD_CAST "action", BAD_CAST "stop");
 	member_add(set, attr_of(constraint, attribute));
 	(void)xmlUnsetProp(constraint, BAD_CAST attribute);
 	free(id);
+}
+
+/* Such an order names smbd first. An order of stops and a colocation name the addresses first. */
+static bool is_start_order(const xmlNode *constraint)
+{
+	return constraint != NULL && is_element(constraint, "rsc_order") &&
+	       !cib_order_is_for_stops(constraint);
+}
+
+/* The attribute that names the first or the second resource of a pair */
+static const char *side_of(const xmlNode *pair, bool is_first)
+{
+	if (is_element(pair, "rsc_order"))
+		return is_first ? "first" : "then";
+	return is_first ? "rsc" : "with-rsc";
 }
 
 /* Whether the order or colocation ties nothing but service addresses to smbd, and each by itself */
 static bool is_extensible(const struct insertion *in, const xmlNode *constraint, bool is_order)
 {
 	const xmlNode *first = child_of(constraint, "resource_set"), *second, *addresses, *smbd;
+	const bool is_smbd_first = is_start_order(constraint);
 
 	if (constraint == NULL ||
 	    !is_element(constraint, is_order ? "rsc_order" : "rsc_colocation"))
 		return false;
 	if (first == NULL)
 		return fits_sets(constraint) &&
-		       is_old(in, attr_of(constraint, is_order ? "then" : "rsc")) &&
-		       is_same(attr_of(constraint, is_order ? "first" : "with-rsc"),
+		       is_old(in, attr_of(constraint, side_of(constraint, !is_smbd_first))) &&
+		       is_same(attr_of(constraint, side_of(constraint, is_smbd_first)),
 			       outermost(in->smbd));
 	second = next_of(first->next, "resource_set");
 	if (second == NULL || next_of(second->next, "resource_set") != NULL)
 		return false;
-	addresses = is_order ? second : first;
-	smbd = is_order ? first : second;
+	addresses = is_smbd_first ? second : first;
+	smbd = is_smbd_first ? first : second;
 	return has_only_addresses(in, addresses) &&
 	       !cib_is_true(attr_of(addresses, "sequential"), true) &&
 	       child_named(smbd, "resource_ref", outermost(in->smbd)) != NULL;
@@ -209,17 +230,18 @@ static xmlNode *address_set(xmlNode *constraint)
 {
 	static const char *const of_pairs[] = { "first-action", "then-action", "rsc-role",
 						"with-rsc-role", "node-attribute" };
-	bool is_order = is_element(constraint, "rsc_order");
+	const bool is_smbd_first = is_start_order(constraint),
+		   is_for_stops = cib_order_is_for_stops(constraint);
 	xmlNode *first;
 
 	if (child_of(constraint, "resource_set") == NULL) {
-		set_make(constraint, is_order ? "first" : "rsc", is_order);
-		set_make(constraint, is_order ? "then" : "with-rsc", !is_order);
+		set_make(constraint, side_of(constraint, true), is_smbd_first, is_for_stops);
+		set_make(constraint, side_of(constraint, false), !is_smbd_first, is_for_stops);
 		for (size_t i = 0; i < sizeof(of_pairs) / sizeof(of_pairs[0]); i++)
 			(void)xmlUnsetProp(constraint, BAD_CAST of_pairs[i]);
 	}
 	first = child_of(constraint, "resource_set");
-	return is_order ? next_of(first->next, "resource_set") : first;
+	return is_smbd_first ? next_of(first->next, "resource_set") : first;
 }
 
 static bool is_apart(const xmlNode *colocation)
@@ -356,6 +378,15 @@ static void witness_order(const struct cib *cib, struct layout_plan *plan, json 
 	}
 }
 
+/* The rule of release 0.4 that says the same, or NULL */
+static const xmlNode *old_rule_of(const struct insertion *in, const struct layout_object *rule)
+{
+	if (strncmp(rule->attribute, CIB_SMBD_ATTRIBUTE, strlen(CIB_SMBD_ATTRIBUTE)) != 0)
+		return child_named(in->constraints, NULL, LAYOUT_OLD_LINK);
+	return cib_score(rule->score) > 0 ? child_named(in->constraints, NULL, LAYOUT_OLD_SERVED)
+					  : NULL;
+}
+
 /* Whether a location rule of the plan is for a new address, and no rule of release 0.4 covers that. Pacemaker does not
  * match a pattern against the members of a group. */
 static bool is_rule_needed(const struct insertion *in, const struct layout_object *rule,
@@ -369,9 +400,6 @@ static bool is_rule_needed(const struct insertion *in, const struct layout_objec
 
 static void objects_keep(struct insertion *in, bool is_short)
 {
-	const xmlNode *served = child_named(in->constraints, NULL, LAYOUT_OLD_SERVED);
-	const xmlNode *link = child_named(in->constraints, NULL, LAYOUT_OLD_LINK);
-
 	in->kept.object = calloc(in->plan.n + 1, sizeof(struct layout_object *));
 	if (in->kept.object == NULL)
 		abort();
@@ -380,7 +408,7 @@ static void objects_keep(struct insertion *in, bool is_short)
 		bool is_needed = true;
 
 		if (o->kind == LAYOUT_LOCATION)
-			is_needed = is_rule_needed(in, o, cib_score(o->score) > 0 ? served : link);
+			is_needed = is_rule_needed(in, o, old_rule_of(in, o));
 		else if (o->kind == LAYOUT_APART)
 			is_needed = !is_short;
 		else if (is_same(o->id, LAYOUT_IPS_ORDER) || is_same(o->id, LAYOUT_IPS_PLACE))
@@ -470,6 +498,8 @@ xmlDoc *addresses_insert(const struct cluster_state *state, const struct cib_pri
 		order = address_set(child_named(in.constraints, NULL, LAYOUT_IPS_ORDER));
 		place = address_set(child_named(in.constraints, NULL, LAYOUT_IPS_PLACE));
 	}
+	in.spec.has_start_order = order != NULL ? is_start_order(order->parent)
+						: !cib_smbd_is_announced(state->cib, smbd);
 	addresses_list(&in, place, steps);
 	if (is_short || is_group)
 		layout_addresses(&in.plan, &in.spec);

@@ -14,8 +14,8 @@
 #include "daemon/cib/cib_corosync.h"
 #include "tools/common/run.h"
 
-/* The agent's node attribute smbd-RESOURCE reaches the CIB 5 s after its last change on any node (update_attr_on_host()
- * in pacemaker-attrd). Until then Pacemaker prefers other nodes for the addresses, even one whose smbd has just stopped.
+/* A node takes addresses once the agent's node attribute smbd-RESOURCE is in the CIB. With the agents up to release 0.5,
+ * that can be 5 s after its last change on any node (update_attr_on_host() in pacemaker-attrd).
  * Nodes of release 0.3 or older are not waited for, as the agent of 0.1 does not set it. */
 static bool is_announced(struct operation *o, const struct cib_node *n, struct verdict *v)
 {

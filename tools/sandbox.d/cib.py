@@ -39,14 +39,19 @@ def add_parts(resource: Element, words: list[str]) -> None:
 
 
 def add_resources(constraint: Element, words: list[str], roles: tuple[str, str]) -> None:
-    """Two resources have these roles, and more make sets. Parentheses enclose a set without an order."""
+    """Two resources have these roles, and more make sets. Parentheses enclose a set without an order. An action may
+    follow a resource after a colon, and the constraint's options come last."""
+    constraint.attrib.update(word.partition("=")[::2] for word in words if "=" in word)
+    words = [word for word in words if "=" not in word]
     if len(words) == 2:
-        constraint.attrib.update(zip(roles, words))
+        for role, word in zip(roles, words):
+            constraint.attrib.update(zip((role, role + "-action"), word.split(":")))
         return
     for i, text in enumerate(re.findall(r"\(.*?\)|[^() ][^(]*", " ".join(words))):
         group = child(constraint, "resource_set", str(i), **({"sequential": "false"} if text[0] == "(" else {}))
-        for name in text.strip("()").split():
+        for name, *action in (word.split(":") for word in text.strip("()").split()):
             SubElement(group, "resource_ref", id=name)
+            group.attrib.update(zip(["action"], action))
 
 
 def score(word: str) -> str:

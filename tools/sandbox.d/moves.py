@@ -68,8 +68,9 @@ def works_again(client: Client, since: float, seconds: float) -> None:
 
 def watch(copier: Client, idle: Client, act: Callable[[str, str], object], seconds: float) -> dict[str, float | None]:
     """act(NODE, OTHER) makes ADDRESS leave the node that has it; OTHER is one that stays. The seconds to each of STEPS,
-    from the loss of power or from the moment in which the node gave up the address; and "pause". None: it did not
-    happen; a client that does not work again by itself within the given time is not waited for."""
+    from the loss of power, from the moment in which Pacemaker noticed a failure of smbd, or else from that in which the
+    node gave up the address; and "pause". None: it did not happen; a client that does not work again by itself within
+    the given time is not waited for."""
     node = smbd.where(ADDRESS)
     other = next(n for n in request("status") if n["state"] == "on" and n["name"] != node)
     logs = f"{SANDBOX}/nodes/node{other['number']}/var/log"
@@ -85,6 +86,10 @@ def watch(copier: Client, idle: Client, act: Callable[[str, str], object], secon
         bool(first_after(begin, logs + "/corosync/corosync.log", "Members left: "))
     moved = kernels.end(ADDRESS)
     zero = begin if is_lost else next((t for t, name, came in moved if name == node and not came), begin)
+    own_log = f"{SANDBOX}/nodes/node{find(request('status'), node)['number']}/var/log/pacemaker/pacemaker.log"
+    failed = first_after(begin, own_log, "Result of asyncmon operation for p_smbd")
+    if failed is not None and not is_lost:
+        zero = begin + failed
     row: dict[str, float | None] = {
         **{step: first_after(zero, f"{logs}/{log}", line) if is_lost else None for step, log, line in LOGGED},
         "there": next((t - zero for t, name, came in moved if name != node and came), None)}

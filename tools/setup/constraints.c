@@ -5,13 +5,14 @@
  *
  *   - One with the wanted options and resources is the wanted one, whatever its id.
  *   - One with the wanted id and options, and no foreign resource, is outdated: crmsh and pcs take a deleted resource
- *     out of its sets. It is written again.
+ *     out of its sets. It is written again. So is the start order of earlier releases.
  *   - One with other options, or with foreign resources, is the admin's version of the wanted one, and stays.
  */
 #include "config.h"
 #include "cib_edit.h"
 
 #include <stdlib.h>
+#include "daemon/cib/cib_graph.h"
 #include "daemon/common/link_attribute.h"
 
 #define OLD_APART_SCORE (-100)
@@ -23,7 +24,8 @@ struct constraint {
 	char *options;	       /* all else that it says, without ids */
 	const char *attribute; /* of its rule; it may have the id of a resource in it */
 	struct texts resources;
-	const char *base; /* what the others start after, or are placed with; NULL: none */
+	const char
+	    *base; /* what the others start after, stop before, or are placed with; NULL: none */
 	bool is_matched;
 };
 
@@ -76,12 +78,18 @@ static const char *attr_or(const xmlNode *n, const char *name, const char *dflt)
 /* The node attributes of cotdb's agents end with the id of a resource */
 static const char *attribute_stem(const char *attribute)
 {
-	static const char *const stems[] = { LINK_ATTRIBUTE, "smbd-" };
+	static const char *const stems[] = { LINK_ATTRIBUTE, CIB_SMBD_ATTRIBUTE };
 
 	for (size_t i = 0; i < COUNT(stems); i++)
 		if (strncmp(attribute, stems[i], strlen(stems[i])) == 0)
 			return stems[i];
 	return attribute;
+}
+
+static const char *action_of(const xmlNode *order)
+{
+	return attr_or(order, "first-action",
+		       attr_or(child_of(order, "resource_set"), "action", "start"));
 }
 
 static long score_of(const xmlNode *n)
@@ -92,10 +100,12 @@ static long score_of(const xmlNode *n)
 const char *constraint_base(const xmlNode *n)
 {
 	const xmlNode *set = child_of(n, "resource_set");
+	const bool is_for_stops = cib_order_is_for_stops(n);
 
 	if (set == NULL)
-		return attr_or(n, "first", attr_of(n, "with-rsc"));
-	while (is_element(n, "rsc_colocation") && next_of(set->next, "resource_set") != NULL)
+		return attr_or(n, is_for_stops ? "then" : "first", attr_of(n, "with-rsc"));
+	while ((is_for_stops || is_element(n, "rsc_colocation")) &&
+	       next_of(set->next, "resource_set") != NULL)
 		set = next_of(set->next, "resource_set");
 	return is_element(n, "rsc_location") ? NULL
 					     : attr_or(child_of(set, "resource_ref"), "id", NULL);
@@ -111,11 +121,10 @@ static struct constraint constraint_read(xmlDoc *resources, xmlNode *n)
 			      attribute_stem(c.attribute), attr_or(expression, "value", ""));
 	c.options = text_format(
 	    "%s %ld %s %s %s %s %s %s %s %s %lu", c.topic, score_of(n),
-	    attr_or(n, "kind", "Mandatory"), attr_or(n, "symmetrical", "true"),
-	    attr_or(n, "first-action", "start"), attr_or(n, "rsc-role", "Started"),
-	    attr_or(n, "with-rsc-role", "Started"), attr_or(n, "influence", ""),
-	    attr_or(n, "resource-discovery", "always"), attr_or(expression, "operation", ""),
-	    rule != NULL ? xmlChildElementCount(rule) : 0);
+	    attr_or(n, "kind", "Mandatory"), attr_or(n, "symmetrical", "true"), action_of(n),
+	    attr_or(n, "rsc-role", "Started"), attr_or(n, "with-rsc-role", "Started"),
+	    attr_or(n, "influence", ""), attr_or(n, "resource-discovery", "always"),
+	    attr_or(expression, "operation", ""), rule != NULL ? xmlChildElementCount(rule) : 0);
 	constraint_resources(resources, n, &c.resources);
 	c.base = score_of(n) >= 0 ? constraint_base(n) : NULL;
 	return c;
@@ -196,6 +205,16 @@ static bool is_obsolete(const struct comparison *cmp, const struct constraint *c
 	return false;
 }
 
+/* Whether it is the order of the releases up to 0.5, which starts the addresses after smbd, and w replaces it */
+static bool is_start_order(const struct constraint *c, const struct constraint *w)
+{
+	return strcmp(w->id, LAYOUT_IPS_ORDER) == 0 && is_element(c->xml, "rsc_order") &&
+	       text_is(attr_of(c->xml, "kind"), "Optional") &&
+	       text_is(attr_or(c->xml, "symmetrical", "true"), "true") &&
+	       text_is(action_of(c->xml), "start") && text_is(c->base, w->base) &&
+	       common_count(c, &w->resources) == c->resources.n;
+}
+
 static void obsolete_delete(struct comparison *cmp, const struct constraints *wanted)
 {
 	for (size_t i = 0; i < cmp->existing.n; i++) {
@@ -250,7 +269,8 @@ static bool similar_match(struct comparison *cmp, const struct constraint *w,
 							: strcmp(c->id, w->id) == 0);
 		if (!is_namesake && n_common < w->resources.n)
 			continue;
-		if (is_namesake && has_same_options(c, w) && !has_foreign_resource(cmp, c, w)) {
+		if (is_start_order(c, w) ||
+		    (is_namesake && has_same_options(c, w) && !has_foreign_resource(cmp, c, w))) {
 			c->is_matched = true;
 			object_write(cmp, o, text_copy(c->id), &cmp->updated);
 		} else {

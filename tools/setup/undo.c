@@ -4,6 +4,7 @@
 #include "cib_edit.h"
 
 #include <stdlib.h>
+#include "daemon/cib/cib_graph.h"
 
 static bool is_foreign(const struct texts *own, const char *id)
 {
@@ -15,7 +16,8 @@ static bool is_foreign(const struct texts *own, const char *id)
 static bool is_needed(const struct texts *own, const xmlNode *n)
 {
 	bool is_dependent =
-	    is_foreign(own, attr_of(n, "rsc")) || is_foreign(own, attr_of(n, "then"));
+	    is_foreign(own, attr_of(n, "rsc")) ||
+	    is_foreign(own, attr_of(n, cib_order_is_for_stops(n) ? "first" : "then"));
 
 	if (is_element(n, "rsc_colocation") && cib_score(attr_of(n, "score")) > 0 &&
 	    cib_score(attr_of(n, "score")) < cib_score("INFINITY"))

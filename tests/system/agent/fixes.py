@@ -6,6 +6,7 @@ import re
 # What long-fixes and long-fixes-served try. Each checks that when it runs, and chaos/fix-list relies on it. Commands
 # are shortened as by fix_texts.commands().
 FILE_COMMANDS = {
+    "crm configure delete", "pcs constraint delete",
     "cibadmin --modify", "crm configure clone", "crm configure colocation", "crm configure location",
     "crm configure monitor", "crm configure order", "crm configure property", "crm configure rsc_defaults",
     "crm configure set", "crm node ready", "crm resource maintenance", "crm resource manage", "crm resource meta",
@@ -13,6 +14,7 @@ FILE_COMMANDS = {
     "pcs property set", "pcs resource clone", "pcs resource defaults", "pcs resource delete", "pcs resource group",
     "pcs resource manage", "pcs resource meta", "pcs resource op", "pcs resource update"}
 FILE_RULES = {
+    "address-waits",
     "clone-max-open", "clone-max-smbd", "fencing-disabled", "filesystem-monitor", "monitor-on-fail", "no-link-rule",
     "no-monitor", "no-quorum-dlm", "no-quorum-ignore", "no-stickiness", "not-cloned", "not-interleaved", "not-ordered",
     "not-placed", "old-resource", "remote-allowed", "start-retry", "start-timeout", "stop-on-fail", "stop-timeout",

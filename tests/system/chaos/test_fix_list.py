@@ -30,6 +30,7 @@ ELSEWHERE = {
     "samba/test_rename.py": ("health/sid-changed", "net setlocalsid"),
     "samba/test_rolling_restart.py": ("health/share-limited", "verify/share-limited"),
     "samba/test_setup.py": ("check/no-resource",),
+    "samba/test_setup_again.py": ("check/address-waits",),
     "samba/test_takeover.py": ("check/share-widened", "check/write-list-unused", "check/registry-copy",
                                "check/restriction-lost", "health/home-local", "usermod --home"),
     "samba/test_streams.py": ("health/stream-ids-differ", "check/stream-ids-differ"),

@@ -261,3 +261,22 @@ def test_a_filesystem_of_an_earlier_cluster(cluster):
     expect_mended(c, delete("c_cotdb", "p_cotdb"))
     c.sh(1, "test ! -e /clusterfs/.cotdb && net conf delparm projects fileid:nolock_paths")
     assert "veto files = /.cotdb.lock/" in str(answer(c, 1, "cotdb setup --share all=/clusterfs --dry-run")["plan"])
+
+
+def test_the_start_order_of_release_0_5_is_replaced(cluster):
+    c = set_up(cluster)
+    today = c.sh(1, PARTS)
+    c.sh(1, """crm configure load update - <<'END'
+order o_ips Optional: c_smbd ( p_ip1 p_ip2 )
+END""", 200)
+    c.delete("l_ip1_ready", "l_ip2_ready")
+    (found,) = answer(c, 1, "cotdb check")["findings"]
+    assert (found["rule"], found["cure"]) == ("address-waits", "cotdb setup")
+    history = f"{SETTLE}; cibadmin --query --scope status | grep -o 'call-id=\"[0-9]*\"' | sort"
+    before = c.sh(1, history, 200)
+    done = answer(c, 1, found["cure"] + " --yes")
+    assert done["plan"] == ["Pacemaker: add the constraints l_ip1_ready, l_ip2_ready",
+                            "Pacemaker: update the constraints o_ips"] and not done["kept"]
+    assert c.sh(1, history, 200) == before, "Pacemaker has done nothing"
+    assert sorted(c.sh(1, PARTS).splitlines()) == sorted(today.splitlines())
+    expect_no_finding(c, 1)

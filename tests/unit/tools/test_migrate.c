@@ -308,7 +308,8 @@ static bool line_is_expected(const char *line)
 		"pcs -f \"$cib\" resource ", "pcs -f \"$cib\" constraint ",
 		"pcs -f \"$cib\" property ", "pcs cluster cib", "    pcs -f \"$cib\" constraint ",
 		"cib=$(mktemp) && trap ", "cp \"$cib\" ", "    'smbd-p_smbd eq 1' ",
-		"    smbd-p_smbd eq 1", "    'cotdb-link-p_ip", "    cotdb-link-p_ip",
+		"    smbd-p_smbd eq 1", "    'smbd-p_smbd ne 1' ", "    smbd-p_smbd ne 1",
+		"    setoptions symmetrical=false ", "    'cotdb-link-p_ip", "    cotdb-link-p_ip",
 		"    recovery_lock=", "    'recovery_lock=", "    nic=", "    'nic=",
 		"    winbindd=true"
 	};

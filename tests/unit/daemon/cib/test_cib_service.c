@@ -138,11 +138,33 @@ static void sets_and_tags(void **state)
 
 static void addresses(void **state)
 {
+#define STOPS(first, then) ORDER(first, then, " first-action=\"stop\" symmetrical=\"false\"")
+#define GATE(score, smbd)                                                                          \
+	"<rsc_location id=\"g\" rsc=\"a\"><rule score=\"" score                                    \
+	"\"><expression attribute=\"smbd-" smbd                                                    \
+	"\" operation=\"ne\" value=\"1\"/></rule></rsc_location>"
 	static const struct row rows[] = {
 		{ THREE IP("a"), ALL SERVED("a"), NULL, "" },
 		{ THREE IP("a"), ALL, NULL, "not-placed a must run with c_smbd;" },
 		{ THREE IP("a"), ALL PLACE("a", "c_smbd", INF), NULL,
+		  "not-ordered a must start after c_smbd;not-ordered a must stop before c_smbd;" },
+		/* a rule for the start, and an order for the stop */
+		{ THREE IP("a"),
+		  ALL PLACE("a", "c_smbd", INF) STOPS("a", "c_smbd") GATE("-INFINITY", "p_smbd"),
+		  NULL, "" },
+		{ THREE IP("a"),
+		  ALL PLACE("a", "c_smbd", INF) GATE("-INFINITY", "p_smbd") IN_ORDER(
+		      SET(" action=\"stop\"", REF("a")) SET(" action=\"stop\"", REF("c_smbd"))),
+		  NULL, "" },
+		{ THREE IP("a"),
+		  ALL PLACE("a", "c_smbd", INF) STOPS("c_smbd", "a") GATE("-INFINITY", "p_smbd"),
+		  NULL, "not-ordered a must stop before c_smbd;" },
+		{ THREE IP("a"),
+		  ALL PLACE("a", "c_smbd", INF) STOPS("a", "c_smbd") GATE("-100", "p_smbd"), NULL,
 		  "not-ordered a must start after c_smbd;" },
+		{ THREE IP("a"),
+		  ALL PLACE("a", "c_smbd", INF) STOPS("a", "c_smbd") GATE("-INFINITY", "renamed"),
+		  NULL, "not-ordered a must start after c_smbd;" },
 		/* one for something else */
 		{ THREE IP("a") IP("b"), ALL SERVED("a"), NULL,
 		  "(info) not-placed b must run with c_smbd;" },
