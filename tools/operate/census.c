@@ -79,16 +79,15 @@ static int ranges_count(void *census, struct slice key, uint32_t flags, struct s
 		return -EBADMSG;
 	while (samba_range_next(&ranges, &range)) {
 		struct smb_client *client;
+		struct smb_locks *locks;
 
 		if (range.process.pid == 0)
 			continue;
 		if ((client = client_of(census, &range.process, true)) == NULL)
 			return -E2BIG;
-		client->has_persistent_locks |= range.is_persistent;
-		if (range.is_persistent)
-			continue;
-		client->n_locks++;
-		memcpy(client->locked_id, key.p, key.len);
+		locks = range.is_persistent ? &client->persistent_locks : &client->locks;
+		locks->n++;
+		memcpy(locks->file_id, key.p, key.len);
 	}
 	return 0;
 }
@@ -109,15 +108,20 @@ static bool has_one_cacher(struct samba_entries opens)
 	return true;
 }
 
-static void file_note(struct smb_client *client, struct slice data, uint32_t uid)
+static bool locks_are_on(const struct smb_locks *locks, struct slice key)
+{
+	return locks->n > 0 && slice_equal(key, slice_of(locks->file_id, SAMBA_FILE_ID_BYTES));
+}
+
+static void file_note(struct smb_locks *locks, struct slice data, uint32_t uid)
 {
 	struct samba_file file;
 
-	if (client->file != NULL || samba_file_parse(data, &file) != 0)
+	if (locks->file != NULL || samba_file_parse(data, &file) != 0)
 		return;
-	client->uid = uid;
-	client->file = text_format("%.*s/%.*s", NAME_BYTES, file.directory, NAME_BYTES, file.path);
-	text_end(client->file);
+	locks->uid = uid;
+	locks->file = text_format("%.*s/%.*s", NAME_BYTES, file.directory, NAME_BYTES, file.path);
+	text_end(locks->file);
 }
 
 static int opens_count(void *census, struct slice key, uint32_t flags, struct slice data)
@@ -136,16 +140,20 @@ static int opens_count(void *census, struct slice key, uint32_t flags, struct sl
 		bool is_cached = is_cacheable && open.may_cache;
 		struct smb_client *client;
 
-		if (open.process.pid == 0 || open.is_persistent)
+		if (open.process.pid == 0)
 			continue;
+		if (open.is_persistent) {
+			client = client_of(census, &open.process, false);
+			if (client != NULL && locks_are_on(&client->persistent_locks, key))
+				file_note(&client->persistent_locks, lock.data, open.uid);
+			continue;
+		}
 		if ((client = client_of(census, &open.process, true)) == NULL)
 			return -E2BIG;
 		client->n_opens++;
 		client->n_cached += is_cached;
-		if (client->n_locks > 0
-			? slice_equal(key, slice_of(client->locked_id, SAMBA_FILE_ID_BYTES))
-			: is_cached)
-			file_note(client, lock.data, open.uid);
+		if (client->locks.n > 0 ? locks_are_on(&client->locks, key) : is_cached)
+			file_note(&client->locks, lock.data, open.uid);
 	}
 	return 0;
 }
@@ -247,7 +255,8 @@ bool census_take(const struct operation *o, struct census *c, struct verdict *wh
 void census_end(struct census *c)
 {
 	for (size_t i = 0; i < c->n_clients; i++) {
-		free(c->clients[i]->file);
+		free(c->clients[i]->locks.file);
+		free(c->clients[i]->persistent_locks.file);
 		free(c->clients[i]);
 	}
 	json_object_put(c->status);

@@ -6,14 +6,20 @@
 #include "lib/samba_open.h"
 #include "operate.h"
 
-struct smb_client {
-	struct samba_channel channel; /* the addresses are "" if its session was not found */
-	bool is_affected, has_persistent_locks;
-	/* Persistent handles count in none of these. Cached opens are those whose locks the client may keep to itself. */
-	uint64_t n_opens, n_locks, n_cached;
-	uint8_t locked_id[SAMBA_FILE_ID_BYTES];
+/* A client's byte-range locks on one kind of handle */
+struct smb_locks {
+	uint64_t n;
+	uint8_t file_id[SAMBA_FILE_ID_BYTES];
 	char *file;   /* a file that it has locked or cached; NULL: none was found */
 	uint32_t uid; /* of the user who opened that file */
+};
+
+struct smb_client {
+	struct samba_channel channel; /* the addresses are "" if its session was not found */
+	bool is_affected;
+	/* Persistent handles count in neither. Cached opens are those whose locks the client may keep to itself. */
+	uint64_t n_opens, n_cached;
+	struct smb_locks locks, persistent_locks;
 };
 
 struct census {

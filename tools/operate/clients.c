@@ -47,7 +47,8 @@ static void users_add(json *list)
 	free(r.output);
 }
 
-static void client_add(const struct operation *o, const struct smb_client *client, json *list)
+static void client_add(const struct operation *o, const struct smb_client *client,
+		       const struct smb_locks *locks, json *list)
 {
 	const struct samba_channel *channel = &client->channel;
 	json *to = list_add_object(list);
@@ -57,10 +58,10 @@ static void client_add(const struct operation *o, const struct smb_client *clien
 	add_text(to, "node", smb_client_node(o, client));
 	add_number(to, "pid", (uint64_t)channel->process.pid);
 	add_number(to, "open_files", client->n_opens);
-	add_number(to, "locks", client->n_locks);
-	add_text(to, "file", client->file);
+	add_number(to, "locks", locks->n);
+	add_text(to, "file", locks->file);
 	json_object_object_add(to, "uid",
-			       client->file != NULL ? json_object_new_uint64(client->uid) : NULL);
+			       locks->file != NULL ? json_object_new_uint64(locks->uid) : NULL);
 }
 
 /* Clients with the most locks come first. */
@@ -69,8 +70,8 @@ static int client_compare(const void *a, const void *b)
 	const struct smb_client *x = *(struct smb_client *const *)a,
 				*y = *(struct smb_client *const *)b;
 
-	if (x->n_locks != y->n_locks)
-		return x->n_locks > y->n_locks ? -1 : 1;
+	if (x->locks.n != y->locks.n)
+		return x->locks.n > y->locks.n ? -1 : 1;
 	return strcmp(x->channel.client, y->channel.client);
 }
 
@@ -85,25 +86,29 @@ static bool uses_node_address(const struct census *c, const struct smb_client *c
 static void census_report(const struct operation *o, const struct census *c, json *to)
 {
 	uint64_t n = 0, n_locking = 0, n_caching = 0, n_fixed = 0, n_persistent = 0;
-	json *list = add_list(to, "list");
+	json *list = add_list(to, "list"), *persistent = add_list(to, "persistent_list");
 
 	qsort(c->clients, c->n_clients, sizeof(struct smb_client *), client_compare);
 	for (size_t i = 0; i < c->n_clients; i++) {
 		const struct smb_client *client = c->clients[i];
 
-		n_persistent += client->is_affected && client->has_persistent_locks;
-		if (!client->is_affected || client->n_opens + client->n_locks == 0)
+		if (client->is_affected && client->persistent_locks.n > 0 &&
+		    n_persistent++ < LISTED_MAX)
+			client_add(o, client, &client->persistent_locks, persistent);
+		if (!client->is_affected || client->n_opens + client->locks.n == 0)
 			continue;
 		n++;
-		n_locking += client->n_locks > 0;
-		n_caching += client->n_locks == 0 && client->n_cached > 0;
+		n_locking += client->locks.n > 0;
+		n_caching += client->locks.n == 0 && client->n_cached > 0;
 		n_fixed += uses_node_address(c, client);
-		if (client->n_locks + client->n_cached > 0 &&
+		if (client->locks.n + client->n_cached > 0 &&
 		    json_object_array_length(list) < LISTED_MAX)
-			client_add(o, client, list);
+			client_add(o, client, &client->locks, list);
 	}
 	if (n_locking + n_caching > 0)
 		users_add(list);
+	if (n_persistent > 0)
+		users_add(persistent);
 	add_number(to, "with_open_files", n);
 	add_number(to, "with_locks", n_locking);
 	add_number(to, "may_cache_locks", n_caching);
@@ -162,8 +167,13 @@ json *clients_describe(json *clients)
 		list_add_text(lines,
 			      "%" PRIu64
 			      " affected %s locks on persistent handles, which can be lost if a "
-			      "file is shared or the client is Linux; see smbstatus -B.",
+			      "file is shared or the client is Linux:",
 			      n_persistent, n_persistent == 1 ? "client has" : "clients have");
+	for (size_t i = 0; i < n_persistent && i < PRINTED_MAX; i++)
+		client_describe(field_at(clients, "persistent_list", i), lines);
+	if (n_persistent > PRINTED_MAX)
+		list_add_text(lines, "  and %" PRIu64 " more; --json lists up to %u",
+			      n_persistent - PRINTED_MAX, LISTED_MAX);
 	if (n_fixed > 0)
 		list_add_text(
 		    lines,

@@ -113,7 +113,7 @@ def lose_power_with_open_file(conf: str) -> None:
     nodes = request("status")
     victim = next(n for n in nodes if n["name"] == smbd.where(ADDRESS))
     other = next(n["name"] for n in nodes if n is not victim)
-    type_in(other, "smbstatus", "--locks", "--byterange")
+    type_in(other, "smbstatus", "--locks")
     rival_is_refused(other)
     begin = time.time()
     power_off(victim["name"], other)
@@ -121,7 +121,7 @@ def lose_power_with_open_file(conf: str) -> None:
     say(f"{stamp()}  the client has its handle again, on {smbd.where(ADDRESS)}, and repeats its last write")
     holder.wait_works(back, PATIENCE, 20)
     pause = holder.pause(begin)
-    type_in(other, "smbstatus", "--locks", "--byterange")
+    type_in(other, "smbstatus", "--locks")
     rival_is_refused(other)
     lines, differ = holder.end()
     if differ or not lines:
