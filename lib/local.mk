@@ -65,6 +65,7 @@ libsmbd_a_SOURCES = \
 	lib/smbd/listen.c lib/smbd/listen.h \
 	lib/smbd/probe.c lib/smbd/probe.def lib/smbd/probe.h \
 	lib/smbd/process.c lib/smbd/process.h \
+	lib/smbd/smb1.c lib/smbd/smb1.h \
 	lib/smbd/smb2.c lib/smbd/smb2.h \
 	lib/smbd/tree_connect.c lib/smbd/tree_connect.h \
 	lib/smbd/version.c lib/smbd/version.h

@@ -216,12 +216,13 @@ static int say_ended(const struct keeper_options *o, const struct seen *seen, co
 /* An smbd whose negotiations wait for a name server or for another node has started all the same
  * (health.c). So has one on a slow machine: each question starts a new process, which needs as long as the
  * last one, so after a silence the next one gets twice the time. */
-static int ask_starting(const struct keeper_file *f, struct seen *seen, uint64_t deadline_ms,
-			struct keeper_answer *a)
+static int ask_starting(const struct keeper_options *o, const struct keeper_file *f,
+			struct seen *seen, uint64_t deadline_ms, struct keeper_answer *a)
 {
 	uint64_t now = monotonic_ms(), until = keeper_earlier(deadline_ms, now + seen->probe_ms);
 	int error = keeper_ask(f, seen->depth, until > now ? (unsigned int)(until - now) : 0, a);
 
+	a->is_alive |= keeper_is_full(o, f, a);
 	if (a->result == SMB_PROBE_SILENT) {
 		seen->depth = SMB_PROBE_SHALLOW;
 		seen->probe_ms *= 2;
@@ -258,18 +259,18 @@ static int wait_answer(const struct keeper_options *o, int keeper_pidfd, int err
 
 		if (error == 0) {
 			see_logs(&f, &seen);
-			error = ask_starting(&f, &seen, deadline_ms, &a);
+			error = ask_starting(o, &f, &seen, deadline_ms, &a);
 		}
 		if (error != 0)
 			return say_errno(o, error);
 		/* The socket of an smbd that is ending has no owner for a moment, like that of a stranger */
-		if (a.result == SMB_PROBE_ANSWERS && keeper_has_rival(o, &f, text, sizeof(text))) {
-			error = ask_starting(&f, &seen, deadline_ms, &a);
-			if (a.result == SMB_PROBE_ANSWERS)
+		if (a.is_alive && keeper_has_rival(o, &f, text, sizeof(text))) {
+			error = ask_starting(o, &f, &seen, deadline_ms, &a);
+			if (a.is_alive)
 				return error != 0 ? say_errno(o, error)
 						  : say(o, KEEPER_PORT_BUSY, text);
 		}
-		if (a.result == SMB_PROBE_ANSWERS && are_others_ready(o, &f, &seen) &&
+		if (a.is_alive && are_others_ready(o, &f, &seen) &&
 		    hand_over(o, keeper_pidfd, f.is_older))
 			return say(o, KEEPER_RUNS, a.text);
 		if (process_wait(keeper_pidfd,
@@ -454,6 +455,8 @@ int keeper_status(const struct keeper_options *o)
 		process_list_free(&l);
 		return code;
 	}
+	if (keeper_is_full(o, &f, &a))
+		return say(o, KEEPER_CLOSES, "");
 	return say(o, (enum keeper_reason)health, a.text);
 }
 

@@ -12,6 +12,7 @@
 #include <unistd.h>
 #include "lib/fd.h"
 #include "lib/smbd/listen.h"
+#include "lib/smbd/process.h"
 
 #define MAX_WAYS 8U
 #define AGAIN_MS 50U /* retry interval while a backlog is full */
@@ -25,17 +26,8 @@ static pid_t smbd_of(const struct keeper_file *f)
 static size_t way_given(const struct keeper_file *f, const struct listen_list *l,
 			union listen_address *way)
 {
-	if (!listen_parse(f->address, f->port, way) || !listen_is_local(way))
-		return 0;
-	for (size_t i = 0; i < l->n; i++) {
-		const union listen_address *at = &l->s[i].at;
-
-		if (l->s[i].is_own && listen_port(at) == f->port &&
-		    (listen_is_same(at, way) ||
-		     (listen_is_wildcard(at) && at->any.sa_family == way->any.sa_family)))
-			return 1;
-	}
-	return 0;
+	return listen_parse(f->address, f->port, way) && listen_is_local(way) &&
+	       listen_is_at(l, way);
 }
 
 /* Reports that smbd accepts no connections where it should */
@@ -57,13 +49,34 @@ static void not_listening_report(const struct keeper_file *f, const struct liste
 			       "it is not listening; check interfaces in smb.conf, and its log");
 }
 
+/* Returns whether another address is worth asking. smbd denies a host before it needs a database, so a full probe
+ * looks for an address that is allowed. */
+static bool way_ask(const union listen_address *to, const union listen_address *from,
+		    enum smb_probe_depth depth, uint64_t deadline_ms, struct keeper_answer *a)
+{
+	char where[LISTEN_TEXT], said[128] = "serves connections";
+	uint64_t now = monotonic_ms();
+	struct smb_probe p;
+
+	smb_probe_ask_from(&to->any, &from->any, listen_address_size(to), depth,
+			   deadline_ms > now ? (unsigned int)(deadline_ms - now) : 0, &p);
+	if (p.result == SMB_PROBE_UNREACHABLE && a->text[0] != '\0')
+		return true; /* the earlier reason is kept */
+	a->result = p.result;
+	listen_address_text(to, where, sizeof(where));
+	if (depth == SMB_PROBE_FULL || p.result != SMB_PROBE_REFUSES)
+		smb_probe_say(&p, said, sizeof(said));
+	(void)snprintf(a->text, sizeof(a->text), "%s %s", where, said);
+	return p.result == SMB_PROBE_UNREACHABLE ||
+	       (p.result == SMB_PROBE_DENIES && depth == SMB_PROBE_FULL);
+}
+
 int keeper_ask(const struct keeper_file *f, enum smb_probe_depth depth, unsigned int timeout_ms,
 	       struct keeper_answer *a)
 {
 	uint64_t deadline_ms = monotonic_ms() + timeout_ms;
-	union listen_address ways[MAX_WAYS];
+	union listen_address ways[MAX_WAYS], loopback;
 	struct listen_list l = { 0 };
-	char where[LISTEN_TEXT], said[128];
 	int error = listen_read(smbd_of(f), &l);
 	size_t n;
 
@@ -72,29 +85,33 @@ int keeper_ask(const struct keeper_file *f, enum smb_probe_depth depth, unsigned
 				  : listen_ways(&l, f->port, ways, MAX_WAYS);
 	if (error == 0 && n == 0)
 		not_listening_report(f, &l, a);
-	/* Clients of one address may be turned away (hosts deny), and those of another served */
-	for (size_t i = 0; i < n && a->result != SMB_PROBE_ANSWERS && a->result != SMB_PROBE_SILENT;
-	     i++) {
-		uint64_t now = monotonic_ms();
-		struct smb_probe p;
-
-		smb_probe_ask_local(&ways[i].any, listen_address_size(&ways[i]), depth,
-				    deadline_ms > now ? (unsigned int)(deadline_ms - now) : 0, &p);
-		if (depth == SMB_PROBE_SHALLOW && p.result == SMB_PROBE_REFUSES)
-			p.result = SMB_PROBE_ANSWERS;
-		if (i > 0 && p.result != SMB_PROBE_ANSWERS &&
-		    (p.result == SMB_PROBE_UNREACHABLE || a->result != SMB_PROBE_UNREACHABLE))
-			continue; /* the reason from the first address is kept */
-		a->result = p.result;
-		listen_address_text(&ways[i], where, sizeof(where));
-		if (depth == SMB_PROBE_SHALLOW && p.result == SMB_PROBE_ANSWERS)
-			(void)snprintf(said, sizeof(said), "serves connections");
-		else
-			smb_probe_say(&p, said, sizeof(said));
-		(void)snprintf(a->text, sizeof(a->text), "%s %s", where, said);
+	for (const union listen_address *to = ways; to < ways + n; to++) {
+		/* smbd logs each denial, so the loopback address is not tried again after one */
+		if (a->result != SMB_PROBE_DENIES && listen_loopback_for(to, &loopback) &&
+		    !way_ask(to, &loopback, depth, deadline_ms, a))
+			break;
+		if (!way_ask(to, to, depth, deadline_ms, a))
+			break;
 	}
+	a->is_alive = smb_probe_is_answer(a->result) ||
+		      (a->result == SMB_PROBE_CLOSES && listen_has_clients(&l));
 	listen_free(&l);
 	return error;
+}
+
+/* smbd also counts its helpers, such as notifyd (add_child_pid(), source3/smbd/server.c), so it can be full without a
+ * client */
+bool keeper_is_full(const struct keeper_options *o, const struct keeper_file *f,
+		    const struct keeper_answer *a)
+{
+	struct process_list l = { 0 };
+	struct process smbd;
+	bool is_full = a->result == SMB_PROBE_CLOSES && o->max_processes > 0 &&
+		       process_find(smbd_of(f), &smbd) && process_descendants(&smbd, &l) == 0 &&
+		       l.n >= o->max_processes;
+
+	process_list_free(&l);
+	return is_full;
 }
 
 /* winbindd creates its socket last, and exits before that if the domain was not

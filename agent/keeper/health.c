@@ -13,12 +13,18 @@
  * - The name server, which often is the domain controller. With a keytab (kerberos method), smbd before 4.21 looks
  *   its own name up in each negotiation (fill_mem_keytab_from_system_keytab(), source3/librpc/crypto/gse_krb5.c).
  *   So the second question to smbd is one that it answers before that.
+ *
+ * A refusal is an answer, and a restart would not change it. Nor is smbd restarted under its clients because it closes
+ * new connections, as it does at "max smbd processes" (smbd_accept_connection(), source3/smbd/server.c). That holds whatever
+ * smb.conf says now, because smbd may go by an older limit for three minutes.
  */
 #include "config.h"
 #include "keeper.h"
 
-#define STATUS_MS 1500U /* timeout for the daemon's state */
-#define LATE_MS	  1000U /* waking up this late means that the node was paused */
+#define STATUS_MS    1500U /* timeout for the daemon's state */
+#define LATE_MS	     1000U /* waking up this late means that the node was paused */
+#define CLOSED_MS    500U  /* pause after a closed connection */
+#define CLOSED_TRIES 4U
 
 struct health {
 	const char *run_dir;
@@ -93,11 +99,27 @@ static enum keeper_reason slow_judge(struct health *h, unsigned int given_ms)
 	return KEEPER_SLOW;
 }
 
+/* An smbd that closes the connection and has no clients is asked again. It may have been full a moment ago, because it
+ * counts a process until it has reaped it. */
+static int first_ask(struct health *h)
+{
+	struct keeper_answer *a = h->a;
+
+	for (unsigned int tries = 1;; tries++) {
+		int error = keeper_ask(h->f, SMB_PROBE_FULL, first_ms(h), a);
+
+		if (error != 0 || a->is_alive || a->result != SMB_PROBE_CLOSES ||
+		    tries == CLOSED_TRIES || monotonic_ms() + CLOSED_MS >= h->last_ms)
+			return error;
+		(void)process_wait(-1, monotonic_ms() + CLOSED_MS);
+	}
+}
+
 static int smbd_judge(struct health *h)
 {
 	struct keeper_answer *a = h->a;
 	unsigned int given_ms;
-	int error = keeper_ask(h->f, SMB_PROBE_FULL, first_ms(h), a);
+	int error = first_ask(h);
 
 	if (error == 0 && a->result == SMB_PROBE_SILENT) {
 		holdup_check(h);
@@ -113,7 +135,12 @@ static int smbd_judge(struct health *h)
 	}
 	if (error != 0)
 		return error;
-	return a->result == SMB_PROBE_ANSWERS ? KEEPER_RUNS : KEEPER_NO_ANSWER;
+	if (!a->is_alive)
+		return KEEPER_NO_ANSWER;
+	if (a->result != SMB_PROBE_CLOSES)
+		return KEEPER_RUNS;
+	a->text[0] = '\0';
+	return KEEPER_CLOSES;
 }
 
 int keeper_health(const char *run_dir, const struct keeper_file *f, unsigned int timeout_ms,

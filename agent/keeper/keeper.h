@@ -39,8 +39,9 @@ struct keeper_options {
 	unsigned int timeout_ms;
 	const char *socket; /* check and start: where this smbd looks for the daemon */
 	/* start and status; a status takes those of the start where they are not given: */
-	const char *address; /* where smbd is to answer; "": wherever it listens */
-	unsigned int port;   /* that it should have; another one will do if it has not */
+	const char *address;	     /* where smbd is to answer; "": wherever it listens */
+	unsigned int port;	     /* that it should have; another one will do if it has not */
+	unsigned long max_processes; /* Samba's "max smbd processes"; 0: no limit is known */
 	/* start alone: */
 	const char *smbd, *config;
 	const char *installed; /* smbd's version; "": not known */
@@ -110,11 +111,16 @@ int keeper_kill_left(const struct keeper_options *o, const struct keeper_file *f
 
 struct keeper_answer {
 	enum smb_probe_result result;
+	bool
+	    is_alive; /* it answers, if only with a refusal; or it closes new connections, and has clients */
 	char text[256]; /* where it was asked, and what it said */
 };
 /* Asks the smbd that the run file tells of; ends within timeout_ms. 0 or -errno */
 int keeper_ask(const struct keeper_file *f, enum smb_probe_depth depth, unsigned int timeout_ms,
 	       struct keeper_answer *a);
+/* Whether smbd has closed the connection because it has as many processes as it may */
+bool keeper_is_full(const struct keeper_options *o, const struct keeper_file *f,
+		    const struct keeper_answer *a);
 /* Whether winbindd or samba-dcerpcd has its socket; *at: that */
 bool keeper_has_socket(const struct keeper_file *f, enum keeper_daemon which,
 		       struct sockaddr_un *at);

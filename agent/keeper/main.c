@@ -28,7 +28,8 @@ enum {
 	SMBD_VERSION,
 	INSTALLED,
 	MODULES,
-	DCERPCD
+	DCERPCD,
+	MAX_PROCESSES
 };
 
 static const struct option options[] = { { "name", required_argument, NULL, NAME },
@@ -48,6 +49,8 @@ static const struct option options[] = { { "name", required_argument, NULL, NAME
 					 { "installed", required_argument, NULL, INSTALLED },
 					 { "modules", required_argument, NULL, MODULES },
 					 { "dcerpcd", required_argument, NULL, DCERPCD },
+					 { "max-processes", required_argument, NULL,
+					   MAX_PROCESSES },
 					 { NULL, 0, NULL, 0 } };
 
 static const struct {
@@ -118,6 +121,9 @@ static const char *take(struct keeper_options *o, int option, const char *value)
 		return NULL;
 	case DCERPCD:
 		o->dcerpcd = value;
+		return NULL;
+	case MAX_PROCESSES:
+		o->max_processes = strtoul(value, NULL, 10);
 		return NULL;
 	default:
 		return "command line";

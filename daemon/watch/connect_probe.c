@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include "lib/fd.h"
 #include "lib/smbd/process.h"
+#include "lib/smbd/smb1.h"
 #include "lib/smbd/smb2.h"
 
 #define WAYS_MAX 8U
@@ -25,6 +26,41 @@ size_t connect_section(const struct watch *w)
 	return 0;
 }
 
+/* Whether full_audit logs one of the operations of a tree connect to IPC$ and of its end. The list is read from left
+ * to right (init_bitmap(), source3/modules/vfs_full_audit.c). */
+static bool audit_has_connects(const char *list)
+{
+	static const char *const operations[] = {
+		"connect", "disconnect",     "chdir",		"realpath", "stat",
+		"getwd",   "file_id_create", "open_share_root", NULL
+	};
+	bool is_logged = false;
+	char word[64];
+
+	for (const char *const *name = operations; *name != NULL && !is_logged; name++)
+		for (const char *rest = list;
+		     smb_list_next(&rest, word, sizeof(word)) && strcasecmp(word, "none") != 0;)
+			if (strcasecmp(word, "all") == 0 ||
+			    strcasecmp(word + (word[0] == '!'), *name) == 0)
+				is_logged = word[0] != '!';
+	return is_logged;
+}
+
+/* Whether shadow_copy2 warns of its settings (shadow_copy2_connect(), source3/modules/vfs_shadow_copy2.c). The
+ * directory of IPC$ is /tmp, so a mount point or base directory that fits the shares does not fit there. */
+static bool shadow_copy_warns(const struct smb_conf *conf, size_t ipc)
+{
+	const char *share_path = smb_conf_text(conf, ipc, "shadow:snapsharepath", "");
+
+	if (smb_conf_text(conf, ipc, "shadow:mountpoint", "")[0] != '\0' ||
+	    smb_conf_text(conf, ipc, "shadow:basedir", "")[0] != '\0' || share_path[0] == '/')
+		return true;
+	if (smb_conf_bool(conf, ipc, "shadow:snapdirseverywhere", false))
+		return share_path[0] != '\0' ||
+		       smb_conf_text(conf, ipc, "shadow:snapdir", "")[0] == '/';
+	return smb_conf_bool(conf, ipc, "shadow:crossmountpoints", false);
+}
+
 /* A setting by which each tree connect would run a script, write to a log or mount a volume; NULL: none.
  * IPC$ inherits these from [global] (lp_add_ipc(), source3/param/loadparm.c). */
 static const char *side_effect(const struct smb_conf *conf, size_t ipc)
@@ -33,7 +69,6 @@ static const char *side_effect(const struct smb_conf *conf, size_t ipc)
 					       "root postexec", NULL };
 	static const char *const modules[] = { "audit",	   "extd_audit", "ceph",
 					       "ceph_new", "glusterfs",	 NULL };
-	static const char *const audited[] = { "all", "connect", "disconnect", NULL };
 	const char *loaded = smb_conf_text(conf, ipc, "vfs objects", "");
 
 	for (const char *const *name = scripts; *name != NULL; name++)
@@ -42,10 +77,11 @@ static const char *side_effect(const struct smb_conf *conf, size_t ipc)
 	for (const char *const *name = modules; *name != NULL; name++)
 		if (smb_list_has(loaded, *name))
 			return *name;
-	for (const char *const *name = audited; *name != NULL; name++)
-		if (smb_list_has(loaded, "full_audit") &&
-		    smb_list_has(smb_conf_text(conf, ipc, "full_audit:success", ""), *name))
-			return "full_audit";
+	if (smb_list_has(loaded, "full_audit") &&
+	    audit_has_connects(smb_conf_text(conf, ipc, "full_audit:success", "")))
+		return "full_audit";
+	if (smb_list_has(loaded, "shadow_copy2") && shadow_copy_warns(conf, ipc))
+		return "a warning of shadow_copy2";
 	/* widelinks_warning(), in the same file */
 	if (smb_conf_bool(conf, ipc, "wide links", false) &&
 	    !smb_conf_bool(conf, 0, "allow insecure wide links", false) &&
@@ -61,10 +97,12 @@ static enum smb_step last_step(const struct watch *w, struct connect_report *r)
 	static const char *const denials[] = {
 		[SMB_STEP_NEGOTIATE] =
 		    "connections to smbd (hosts allow or hosts deny keeps the node itself out)",
-		[SMB_STEP_SESSION] = "logins and tree connects (server smb encrypt or ntlm auth "
-				     "forbids anonymous sessions)",
-		[SMB_STEP_TREE] = "tree connects (restrict anonymous, valid users or the like "
-				  "closes IPC$ to anonymous clients)",
+		[SMB_STEP_SESSION] =
+		    "logins and tree connects (server smb encrypt, username map or the like "
+		    "forbids anonymous sessions)",
+		[SMB_STEP_TREE] =
+		    "tree connects (restrict anonymous, valid users, force group or the like "
+		    "closes IPC$ to anonymous clients)",
 	};
 	const char *effect = side_effect(&w->conf, connect_section(w));
 	char *text = r->result.not_tested;
@@ -78,6 +116,37 @@ static enum smb_step last_step(const struct watch *w, struct connect_report *r)
 	(void)snprintf(text, sizeof(r->result.not_tested),
 		       "tree connects (each one to IPC$ would trigger %s)", effect);
 	return SMB_STEP_SESSION;
+}
+
+/* Whether a share that has to work has the same value as IPC$, and so meets the same fate. A variable such as %G has
+ * another value for a user. */
+static bool setting_hits_users(const struct watch *w, const char *name)
+{
+	const char *value = smb_conf_text(&w->conf, connect_section(w), name, "");
+
+	if (value[0] == '\0' || strchr(value, '%') != NULL)
+		return false;
+	for (const struct share *s = w->shares; s < w->shares + w->n_shares; s++)
+		if (!share_is_optional(s) &&
+		    strcmp(smb_conf_text(&w->conf, s->section, name, ""), value) == 0)
+			return true;
+	return false;
+}
+
+/* Whether the outcome is a refusal that says nothing about users and their shares */
+static bool refusal_is_for_probe(const struct watch *w, enum smb_step step,
+				 const struct smb_probe *p)
+{
+	const char *forced = tree_connect_missing_account(step, p);
+
+	if (forced != NULL)
+		return !setting_hits_users(w, forced);
+	/* smbd refuses a proxy (smbd_smb2_tree_connect()), and a new root directory need not have /tmp */
+	if (step == SMB_STEP_TREE && p->result == SMB_PROBE_REFUSES &&
+	    (smb_conf_text(&w->conf, connect_section(w), "msdfs proxy", "")[0] != '\0' ||
+	     smb_conf_text(&w->conf, 0, "root directory", "")[0] != '\0'))
+		return true;
+	return tree_connect_is_denied(step, p);
 }
 
 static void failure_note(struct connect_report *r, const struct smb_probe *p)
@@ -109,7 +178,15 @@ static bool way_try(const struct watch *w, struct connect_report *r)
 	r->result = (struct admission_result){ .state = ADMISSION_OK };
 	r->reached = tree_connect_try(fd, last_step(w, r), NO_DEADLINE, &p);
 	(void)close(fd);
-	if (tree_connect_is_denied(r->reached, &p))
+	if (r->reached == SMB_STEP_NEGOTIATE)
+		smb1_fall_back(&r->to.any, &r->from.any, listen_address_size(&r->to),
+			       SMB_PROBE_FULL, NO_DEADLINE, &p);
+	if (p.dialect == SMB_DIALECT_1) {
+		(void)snprintf(r->result.not_tested, sizeof(r->result.not_tested),
+			       "logins and tree connects (server max protocol allows only SMB1)");
+		return true;
+	}
+	if (refusal_is_for_probe(w, r->reached, &p))
 		r->denied = r->reached;
 	else if (p.result != SMB_PROBE_ANSWERS)
 		failure_note(r, &p);
@@ -120,8 +197,7 @@ static bool way_try(const struct watch *w, struct connect_report *r)
 	return r->result.state != ADMISSION_UNCHECKED;
 }
 
-/* Samba allows the loopback address unless "hosts deny" names it (allow_access_internal(), lib/util/access.c).
- * An smbd that does not listen stays untested: that is for Pacemaker's monitor. */
+/* An smbd that does not listen stays untested: that is for Pacemaker's monitor. */
 static void way_find(const struct watch *w, struct connect_report *r)
 {
 	union listen_address ways[WAYS_MAX];
@@ -137,13 +213,8 @@ static void way_find(const struct watch *w, struct connect_report *r)
 							   "connections to smbd (it listens only "
 							   "at addresses that other nodes have)" };
 	for (size_t i = 0; i < n; i++) {
-		bool is_v6 = ways[i].any.sa_family == AF_INET6;
-		bool is_link_local = is_v6 && IN6_IS_ADDR_LINKLOCAL(&ways[i].v6.sin6_addr);
-
 		r->to = ways[i];
-		if (i == 0 && !is_link_local &&
-		    listen_parse(is_v6 ? "::1" : "127.0.0.1", SMB_PORT, &r->from) &&
-		    !listen_is_same(&r->from, &r->to) && way_try(w, r))
+		if (i == 0 && listen_loopback_for(&r->to, &r->from) && way_try(w, r))
 			return;
 		r->from = r->to;
 		if (way_try(w, r))

@@ -20,10 +20,11 @@
 #include <unistd.h>
 #include "process.h"
 
-#define STATE_LISTEN   0x0AU	/* TCP_LISTEN */
-#define UNIX_ACCEPTS   0x10000U /* __SO_ACCEPTCON */
-#define MAX_WAYS_LOCAL 16U	/* local addresses that are tried for a wildcard */
-#define MAX_UNIX       64U	/* Unix sockets with the same end of their path */
+#define STATE_ESTABLISHED 0x01U	   /* TCP_ESTABLISHED */
+#define STATE_LISTEN	  0x0AU	   /* TCP_LISTEN */
+#define UNIX_ACCEPTS	  0x10000U /* __SO_ACCEPTCON */
+#define MAX_WAYS_LOCAL	  16U	   /* local addresses that are tried for a wildcard */
+#define MAX_UNIX	  64U	   /* Unix sockets with the same end of their path */
 
 void listen_free(struct listen_list *l)
 {
@@ -71,34 +72,59 @@ static bool parse_address(const char *hex, unsigned int port, union listen_addre
 	return true;
 }
 
+/* The next socket in /proc/net/tcp or tcp6; false at the end. The heading is skipped like any other text. */
+static bool table_next(FILE *f, struct listen_socket *s, unsigned int *state)
+{
+	char line[512], hex[33];
+	unsigned int port;
+
+	*s = (struct listen_socket){ .is_own = false };
+	while (fgets(line, sizeof(line), f) != NULL) {
+		if (sscanf(line,
+			   " %*d: %32[0-9A-Fa-f]:%x %*[0-9A-Fa-f:] %x %*s %*s %*s %*u %*u %" SCNu64,
+			   hex, &port, state, &s->inode) == 4 &&
+		    parse_address(hex, port, &s->at))
+			return true;
+	}
+	return false;
+}
+
 /* The kernel lists listening sockets before all others (tcp_seq_start()), so that a server's many
  * connections are not read. Without IPv6 there is no tcp6. */
 static int read_table(const char *path, struct listen_list *l)
 {
 	FILE *f = fopen(path, "re");
-	char line[512];
+	struct listen_socket s;
+	unsigned int state;
 	int error = 0;
 
 	if (f == NULL)
 		return errno == ENOENT ? 0 : -errno;
-	if (fgets(line, sizeof(line), f) == NULL) /* the heading */
-		line[0] = '\0';
-	while (error == 0 && fgets(line, sizeof(line), f) != NULL) {
-		struct listen_socket s = { .is_own = false };
-		unsigned int port, state;
-		char hex[33];
-
-		if (sscanf(line,
-			   " %*d: %32[0-9A-Fa-f]:%x %*[0-9A-Fa-f:] %x %*s %*s %*s %*u %*u %" SCNu64,
-			   hex, &port, &state, &s.inode) != 4)
-			continue;
-		if (state != STATE_LISTEN)
-			break;
-		if (parse_address(hex, port, &s.at))
-			error = list_add(l, &s);
-	}
+	while (error == 0 && table_next(f, &s, &state) && state == STATE_LISTEN)
+		error = list_add(l, &s);
 	(void)fclose(f);
 	return error;
+}
+
+/* A connection gets its inode when it is accepted */
+static bool table_has_client(const char *path, const struct listen_list *l)
+{
+	FILE *f = fopen(path, "re");
+	struct listen_socket s;
+	unsigned int state;
+	bool has_client = false;
+
+	if (f == NULL)
+		return false;
+	while (!has_client && table_next(f, &s, &state))
+		has_client = state == STATE_ESTABLISHED && s.inode != 0 && listen_is_at(l, &s.at);
+	(void)fclose(f);
+	return has_client;
+}
+
+bool listen_has_clients(const struct listen_list *l)
+{
+	return table_has_client("/proc/net/tcp", l) || table_has_client("/proc/net/tcp6", l);
 }
 
 /* Calls visit() with the inode of each socket of a process, until it returns true; returns whether it did */
@@ -241,6 +267,28 @@ bool listen_is_same(const union listen_address *a, const union listen_address *b
 		return false;
 	return a->any.sa_family == AF_INET6 ? IN6_ARE_ADDR_EQUAL(&a->v6.sin6_addr, &b->v6.sin6_addr)
 					    : a->v4.sin_addr.s_addr == b->v4.sin_addr.s_addr;
+}
+
+bool listen_is_at(const struct listen_list *l, const union listen_address *a)
+{
+	for (size_t i = 0; i < l->n; i++) {
+		const union listen_address *at = &l->s[i].at;
+
+		if (l->s[i].is_own && listen_port(at) == listen_port(a) &&
+		    (listen_is_same(at, a) ||
+		     (listen_is_wildcard(at) && at->any.sa_family == a->any.sa_family)))
+			return true;
+	}
+	return false;
+}
+
+/* An answer to ::1 does not leave the interface of a link-local address */
+bool listen_loopback_for(const union listen_address *a, union listen_address *loopback)
+{
+	return !is_link_local(a) &&
+	       listen_parse(a->any.sa_family == AF_INET6 ? "::1" : "127.0.0.1", listen_port(a),
+			    loopback) &&
+	       !listen_is_same(a, loopback);
 }
 
 /* Finds this node's addresses that equal `like`; for a wildcard, all of its family */

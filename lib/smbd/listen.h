@@ -37,6 +37,11 @@ struct listen_list {
 int listen_read(pid_t server, struct listen_list *l);
 void listen_free(struct listen_list *l);
 
+/* Whether the server listens at this address and port */
+bool listen_is_at(const struct listen_list *l, const union listen_address *a);
+/* Whether the server has accepted a connection that is still established; l: from listen_read() */
+bool listen_has_clients(const struct listen_list *l);
+
 /* Parses a numeric address; returns whether it is valid. port: 1 to 65535 */
 bool listen_parse(const char *text, unsigned int port, union listen_address *a);
 socklen_t listen_address_size(const union listen_address *a);
@@ -46,6 +51,9 @@ bool listen_is_wildcard(const union listen_address *a);
 bool listen_is_same(const union listen_address *a, const union listen_address *b);
 /* Whether it is an address of this node */
 bool listen_is_local(const union listen_address *a);
+/* Sets the loopback address from which this local one can be asked. False if there is none, or it is that one. Samba
+ * allows the loopback address unless "hosts deny" names it, as ALL does (allow_access_internal(), lib/util/access.c). */
+bool listen_loopback_for(const union listen_address *a, union listen_address *loopback);
 /* "192.0.2.1 port 445" */
 #define LISTEN_TEXT 80 /* bytes */
 void listen_address_text(const union listen_address *a, char *text, size_t size);

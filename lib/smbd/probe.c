@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * probe.c: an SMB2 NEGOTIATE as any client begins with it ([MS-SMB2] 2.2.3 and 2.2.4), offering
- * the dialects 2.0.2 to 3.1.1, and a look at the answer.
+ * the dialects 2.0.2 to 3.1.1, and a look at the answer. It offers every cipher and signing algorithm, because smbd
+ * refuses a client that has none of those in smb.conf (smb311_capabilities_check() of Samba).
  *
  * To answer it, smbd has to accept the connection, start the process that serves it, and that one
  * has to reach its databases: a smbd that hangs in any of these takes the connection (the kernel
@@ -11,7 +12,6 @@
 
 #include <errno.h>
 #include <netdb.h>
-#include <netinet/in.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <sys/random.h>
@@ -19,24 +19,29 @@
 #include <unistd.h>
 #include "lib/cursor.h"
 #include "lib/monotonic.h"
+#include "smb1.h"
 #include "smb2.h"
 
 #define NEGOTIATE_SIZE	      36U
 #define NEGOTIATE_ANSWER_SIZE 65U
 #define SIGNING_ENABLED	      0x1U
+#define CAPABILITIES	      0x3FU /* from DFS to directory leases */
+#define CAPABILITY_ENCRYPTION 0x40U
 #define CONTEXT_PREAUTH	      1U
 #define CONTEXT_ENCRYPTION    2U
+#define CONTEXT_SIGNING	      8U
 #define HASH_SHA512	      1U
-#define CIPHER_AES128_CCM     1U
-#define CIPHER_AES128_GCM     2U
 #define SALT_SIZE	      32U
 #define GUID_SIZE	      16U
 #define CONTEXTS_OFFSET	      112U /* from the header; a multiple of 8 behind the dialects */
 
 #define DIALECT_COUNT_AT (4 + SMB2_HEADER_SIZE + 2) /* in the request */
 
+#define COUNT(list) (sizeof(list) / sizeof((list)[0]))
+
 static const uint16_t dialects[] = { 0x0202, 0x0210, 0x0300, 0x0302, 0x0311 };
-#define DIALECTS (sizeof(dialects) / sizeof(dialects[0]))
+static const uint16_t ciphers[] = { 2, 1, 4, 3 }; /* AES-128 and AES-256, each as GCM and CCM */
+static const uint16_t signings[] = { 2, 1, 0 };	  /* AES-GMAC, AES-CMAC, HMAC-SHA256 */
 
 const struct smb_probe_row smb_probe_table[SMB_PROBE_RESULTS] = {
 #define PROBE(id, code, text) [SMB_PROBE_##id] = { code, text },
@@ -44,43 +49,52 @@ const struct smb_probe_row smb_probe_table[SMB_PROBE_RESULTS] = {
 #undef PROBE
 };
 
-static void write_negotiate(struct writer *w)
+/* Each context begins at a multiple of 8 from the header, and so from `body` */
+static void context_begin(struct writer *w, size_t body, uint16_t type, size_t data_bytes)
+{
+	writer_zero(w, (8 - (w->len - body) % 8) % 8);
+	writer_le16(w, type);
+	writer_le16(w, (uint16_t)data_bytes);
+	writer_le32(w, 0);
+}
+
+static void algorithms_write(struct writer *w, size_t body, uint16_t type, const uint16_t *ids,
+			     uint16_t count)
+{
+	context_begin(w, body, type, 2 + 2 * (size_t)count);
+	writer_le16(w, count);
+	for (size_t i = 0; i < count; i++)
+		writer_le16(w, ids[i]);
+}
+
+static void write_negotiate(struct writer *w, bool offers_encryption)
 {
 	uint8_t random[GUID_SIZE + SALT_SIZE] = { 0 };
 	size_t begin = w->len;
 
 	(void)!getrandom(random, sizeof(random), GRND_NONBLOCK); /* zeroes do as well */
 	writer_le16(w, NEGOTIATE_SIZE);
-	writer_le16(w, DIALECTS);
+	writer_le16(w, COUNT(dialects));
 	writer_le16(w, SIGNING_ENABLED);
 	writer_le16(w, 0);
-	writer_le32(w, 0); /* capabilities */
+	writer_le32(w, CAPABILITIES | (offers_encryption ? CAPABILITY_ENCRYPTION : 0));
 	writer_bytes(w, random, GUID_SIZE);
 	writer_le32(w, CONTEXTS_OFFSET);
-	writer_le16(w, 2); /* contexts */
+	writer_le16(w, 3); /* contexts */
 	writer_le16(w, 0);
-	for (size_t i = 0; i < DIALECTS; i++)
+	for (size_t i = 0; i < COUNT(dialects); i++)
 		writer_le16(w, dialects[i]);
-	writer_zero(w, CONTEXTS_OFFSET - SMB2_HEADER_SIZE - (w->len - begin));
 
-	writer_le16(w, CONTEXT_PREAUTH);
-	writer_le16(w, 6 + SALT_SIZE);
-	writer_le32(w, 0);
+	context_begin(w, begin, CONTEXT_PREAUTH, 6 + SALT_SIZE);
 	writer_le16(w, 1); /* hashes */
 	writer_le16(w, SALT_SIZE);
 	writer_le16(w, HASH_SHA512);
 	writer_bytes(w, random + GUID_SIZE, SALT_SIZE);
-	writer_zero(w, 2); /* to a multiple of 8 */
-
-	writer_le16(w, CONTEXT_ENCRYPTION);
-	writer_le16(w, 6);
-	writer_le32(w, 0);
-	writer_le16(w, 2); /* ciphers */
-	writer_le16(w, CIPHER_AES128_GCM);
-	writer_le16(w, CIPHER_AES128_CCM);
+	algorithms_write(w, begin, CONTEXT_ENCRYPTION, ciphers, COUNT(ciphers));
+	algorithms_write(w, begin, CONTEXT_SIGNING, signings, COUNT(signings));
 }
 
-size_t smb_probe_request(uint8_t *p, size_t size)
+size_t smb_probe_request(uint8_t *p, size_t size, bool offers_encryption)
 {
 	struct writer w = writer_of(p, size);
 
@@ -88,13 +102,13 @@ size_t smb_probe_request(uint8_t *p, size_t size)
 	writer_zero(&w, 3);
 	writer_u8(&w, SMB_PROBE_REQUEST_SIZE - 4);
 	smb2_header_write(&w, SMB2_NEGOTIATE, 0, 0);
-	write_negotiate(&w);
+	write_negotiate(&w, offers_encryption);
 	return w.failed ? 0 : w.len;
 }
 
 static bool dialect_was_offered(uint16_t dialect)
 {
-	for (size_t i = 0; i < DIALECTS; i++) {
+	for (size_t i = 0; i < COUNT(dialects); i++) {
 		if (dialects[i] == dialect)
 			return true;
 	}
@@ -129,14 +143,14 @@ void smb_probe_answer(struct slice answer, struct smb_probe *p)
 		p->result = SMB_PROBE_ANSWERS;
 }
 
-/* from: NULL, or where the connection is to come from */
-static void ask(const struct sockaddr *to, const struct sockaddr *from, socklen_t address_len,
-		enum smb_probe_depth depth, unsigned int timeout_ms, struct smb_probe *p)
+void smb_probe_ask_from(const struct sockaddr *to, const struct sockaddr *from,
+			socklen_t address_len, enum smb_probe_depth depth, unsigned int timeout_ms,
+			struct smb_probe *p)
 {
 	static uint8_t answer[SMB_PROBE_ANSWER_SIZE];
 	uint64_t deadline_ms = monotonic_ms() + timeout_ms;
 	uint8_t request[SMB_PROBE_REQUEST_SIZE];
-	size_t size = smb_probe_request(request, sizeof(request)), len = 0;
+	size_t size = smb_probe_request(request, sizeof(request), true), len = 0;
 	int fd = smb2_open(to, from, address_len, deadline_ms, p);
 
 	if (fd < 0)
@@ -147,6 +161,7 @@ static void ask(const struct sockaddr *to, const struct sockaddr *from, socklen_
 	if (p->result == SMB_PROBE_ANSWERS)
 		smb_probe_answer(slice_of(answer, len), p);
 	(void)close(fd);
+	smb1_fall_back(to, from, address_len, depth, deadline_ms, p);
 }
 
 int smb_probe_ask(const char *address, unsigned int port, unsigned int timeout_ms,
@@ -161,53 +176,18 @@ int smb_probe_ask(const char *address, unsigned int port, unsigned int timeout_m
 	(void)snprintf(service, sizeof(service), "%u", port);
 	if (port == 0 || port > UINT16_MAX || getaddrinfo(address, service, &hints, &to) != 0)
 		return -EINVAL;
-	ask(to->ai_addr, NULL, to->ai_addrlen, SMB_PROBE_FULL, timeout_ms, p);
+	smb_probe_ask_from(to->ai_addr, NULL, to->ai_addrlen, SMB_PROBE_FULL, timeout_ms, p);
 	freeaddrinfo(to);
 	return 0;
-}
-
-void smb_probe_ask_local(const struct sockaddr *to, socklen_t len, enum smb_probe_depth depth,
-			 unsigned int timeout_ms, struct smb_probe *p)
-{
-	const struct sockaddr_in v4 = { .sin_family = AF_INET,
-					.sin_addr.s_addr = htonl(INADDR_LOOPBACK) };
-	const struct sockaddr_in6 v6 = { .sin6_family = AF_INET6,
-					 .sin6_addr = IN6ADDR_LOOPBACK_INIT };
-
-	union {
-		struct sockaddr any;
-		struct sockaddr_in v4;
-		struct sockaddr_in6 v6;
-	} own = { .any.sa_family = AF_UNSPEC };
-	uint64_t deadline_ms = monotonic_ms() + timeout_ms, now;
-
-	*p = (struct smb_probe){ .result = SMB_PROBE_UNREACHABLE };
-	if (len > sizeof(own))
-		return;
-	memcpy(&own, to, len);
-	/* an answer to ::1 does not leave the interface of a link-local address */
-	if (to->sa_family != AF_INET6 || !IN6_IS_ADDR_LINKLOCAL(&own.v6.sin6_addr)) {
-		ask(to,
-		    to->sa_family == AF_INET6 ? (const struct sockaddr *)&v6
-					      : (const struct sockaddr *)&v4,
-		    len, depth, timeout_ms, p);
-		if (p->result == SMB_PROBE_ANSWERS || p->result == SMB_PROBE_SILENT ||
-		    p->result == SMB_PROBE_UNREACHABLE)
-			return;
-	}
-	if (to->sa_family == AF_INET6)
-		own.v6.sin6_port = 0;
-	else
-		own.v4.sin_port = 0;
-	now = monotonic_ms();
-	ask(to, &own.any, len, depth, now < deadline_ms ? (unsigned int)(deadline_ms - now) : 0, p);
 }
 
 void smb_probe_say(const struct smb_probe *p, char *text, size_t size)
 {
 	const char *row = smb_probe_table[p->result].text;
 
-	if (p->result == SMB_PROBE_ANSWERS)
+	if (p->result == SMB_PROBE_ANSWERS && p->dialect == SMB_DIALECT_1)
+		(void)snprintf(text, size, "%s, SMB 1", row);
+	else if (p->result == SMB_PROBE_ANSWERS)
 		(void)snprintf(text, size, "%s, SMB %x.%x.%x", row, p->dialect >> 8,
 			       p->dialect >> 4 & 0xfU, p->dialect & 0xfU);
 	else if (p->result == SMB_PROBE_REFUSES)

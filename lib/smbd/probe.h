@@ -1,16 +1,18 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* probe.h: does an SMB server answer? One connection, one SMB2 NEGOTIATE, one answer. */
+/* probe.h: does an SMB server answer? It is asked to negotiate, as by any client. */
 #ifndef COTDB_SMB_PROBE_H
 #define COTDB_SMB_PROBE_H
 
+#include <stdbool.h>
 #include <sys/socket.h>
 #include "lib/slice.h"
 
-#define SMB_PROBE_REQUEST_SIZE 178   /* with the 4 bytes of its length in front */
+#define SMB_PROBE_REQUEST_SIZE 204   /* with the 4 bytes of its length in front */
 #define SMB_PROBE_ANSWER_SIZE  65536 /* a longer one is taken for nonsense */
 /* A node probes itself from the ports from here up, which Linux does not hand out by default (ip_local_port_range).
  * The engine tells probes from clients by that. */
 #define SMB_PROBE_PORT_MIN 65280U
+#define SMB_DIALECT_1	   0x0100U /* any of SMB1 */
 
 enum smb_probe_result {
 #define PROBE(id, code, text) SMB_PROBE_##id,
@@ -34,25 +36,31 @@ enum smb_probe_depth {
 
 struct smb_probe {
 	enum smb_probe_result result;
-	uint16_t dialect; /* ANSWERS: 0x0202 to 0x0311 */
+	uint16_t dialect; /* ANSWERS: 0x0202 to 0x0311, or SMB_DIALECT_1 */
 	uint32_t status;  /* REFUSES: the server's NTSTATUS */
 	int error;	  /* UNREACHABLE: the errno of connect() */
 };
+
+/* Whether the server has sent a well-formed answer, which may be a refusal */
+static inline bool smb_probe_is_answer(enum smb_probe_result result)
+{
+	return result == SMB_PROBE_ANSWERS || result == SMB_PROBE_REFUSES ||
+	       result == SMB_PROBE_DENIES;
+}
 
 /* Asks the server at address (IPv4 or IPv6 in numbers) and port; ends within timeout_ms. 0 and *p,
  * or -EINVAL: no such address */
 int smb_probe_ask(const char *address, unsigned int port, unsigned int timeout_ms,
 		  struct smb_probe *p);
-/* The same at an address of this node, from its loopback address where that goes: Samba takes that in
- * whatever "hosts allow" says, unless "hosts deny" names it (smb.conf(5)), as ALL does. So who is
- * turned away asks again from the very address that is asked. */
-void smb_probe_ask_local(const struct sockaddr *to, socklen_t len, enum smb_probe_depth depth,
-			 unsigned int timeout_ms, struct smb_probe *p);
+/* from: NULL, or the address of this node from which the connection is to come; its port is ignored */
+void smb_probe_ask_from(const struct sockaddr *to, const struct sockaddr *from,
+			socklen_t address_len, enum smb_probe_depth depth, unsigned int timeout_ms,
+			struct smb_probe *p);
 /* One sentence without full stop, beginning with a verb */
 void smb_probe_say(const struct smb_probe *p, char *text, size_t size);
 
 /* The request, SMB_PROBE_REQUEST_SIZE bytes; the length that was written */
-size_t smb_probe_request(uint8_t *p, size_t size);
+size_t smb_probe_request(uint8_t *p, size_t size, bool offers_encryption);
 /* What the answer says, without its 4 bytes of length: ANSWERS, REFUSES or NOT_SMB2 */
 void smb_probe_answer(struct slice answer, struct smb_probe *p);
 

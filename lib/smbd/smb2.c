@@ -7,11 +7,17 @@
 #include <string.h>
 #include <unistd.h>
 #include "lib/fd.h"
+#include "lib/monotonic.h"
 #include "listen.h"
 
 #define PROTOCOL_ID    0x424D53FEU /* FE 'S' 'M' 'B' */
 #define FLAG_ANSWER    0x1U
 #define SIGNATURE_SIZE 16U
+/* Types of NetBIOS packets (RFC 1002, 4.3.1), which smbd sends on any port: see smbd_process() and keepalive_fn() in
+ * source3/smbd */
+#define PACKET_MESSAGE	 0x00U
+#define PACKET_DENIAL	 0x83U /* by "hosts allow" or "hosts deny" */
+#define PACKET_KEEPALIVE 0x85U
 
 void smb2_header_write(struct writer *w, enum smb2_command command, uint64_t message_id,
 		       uint64_t session_id)
@@ -118,15 +124,23 @@ enum smb_probe_result smb2_exchange(int fd, struct slice request, uint8_t *answe
 	enum smb_probe_result result;
 	uint8_t head[4];
 
-	/* the socket's buffer is empty: a request that small goes out whole */
-	if (request.len > 0 &&
-	    send(fd, request.p, request.len, MSG_NOSIGNAL) != (ssize_t)request.len)
-		return SMB_PROBE_CLOSES;
-	result = socket_receive(fd, head, sizeof(head), deadline_ms);
-	if (result != SMB_PROBE_ANSWERS)
-		return result;
-	*len = (size_t)head[1] << 16 | (size_t)head[2] << 8 | head[3];
-	if (head[0] != 0 || *len > SMB_PROBE_ANSWER_SIZE)
+	/* The socket's buffer is empty, so a request that small goes out whole. If the server has closed the connection,
+	 * its denial can still be read. */
+	if (request.len > 0)
+		(void)send(fd, request.p, request.len, MSG_NOSIGNAL);
+	for (;;) {
+		result = socket_receive(fd, head, sizeof(head), deadline_ms);
+		if (result != SMB_PROBE_ANSWERS)
+			return result;
+		*len = (size_t)head[1] << 16 | (size_t)head[2] << 8 | head[3];
+		if (head[0] != PACKET_KEEPALIVE || *len != 0)
+			break;
+		if (monotonic_ms() >= deadline_ms)
+			return SMB_PROBE_SILENT;
+	}
+	if (head[0] == PACKET_DENIAL && *len == 1)
+		return SMB_PROBE_DENIES;
+	if (head[0] != PACKET_MESSAGE || *len > SMB_PROBE_ANSWER_SIZE)
 		return SMB_PROBE_NOT_SMB2;
 	return socket_receive(fd, answer, *len, deadline_ms);
 }

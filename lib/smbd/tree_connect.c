@@ -3,7 +3,8 @@
  * tree_connect.c: see tree_connect.h. The requests are those of [MS-SMB2] 2.2.5 and 2.2.9, and of [MS-NLMP] 2.2.1.
  *
  * An anonymous login does not depend on the challenge, and smbd never signs such a session
- * (smbd_smb2_auth_generic_return(), source3/smbd/smb2_sesssetup.c). So only the answers' headers are read.
+ * (smbd_smb2_auth_generic_return(), source3/smbd/smb2_sesssetup.c). So only the answers' headers are read. But with
+ * "server smb encrypt = desired", Samba 4.25 encrypts it if the client can, so a probe that logs in does not offer that.
  */
 #include "tree_connect.h"
 
@@ -14,6 +15,9 @@
 #define STATUS_INVALID_PARAMETER 0xC000000DU
 #define STATUS_MORE_PROCESSING	 0xC0000016U
 #define STATUS_ACCESS_DENIED	 0xC0000022U
+#define STATUS_NO_SUCH_USER	 0xC0000064U
+#define STATUS_NO_SUCH_GROUP	 0xC0000066U
+#define STATUS_NOT_IN_GROUP	 0xC0000068U
 #define STATUS_LOGON_FAILURE	 0xC000006DU
 #define STATUS_NOT_SUPPORTED	 0xC00000BBU
 #define STATUS_NTLM_BLOCKED	 0xC0000418U
@@ -129,7 +133,8 @@ enum smb_step tree_connect_try(int fd, enum smb_step last, uint64_t deadline_ms,
 {
 	struct dialogue d = { .fd = fd, .deadline_ms = deadline_ms, .outcome = p };
 	uint8_t request[SMB_PROBE_REQUEST_SIZE];
-	size_t size = smb_probe_request(request, sizeof(request)), len = 0;
+	size_t size = smb_probe_request(request, sizeof(request), last <= SMB_STEP_NEGOTIATE),
+	       len = 0;
 
 	*p = (struct smb_probe){ .result = smb2_exchange(fd, slice_of(request, size), d.answer,
 							 &len, deadline_ms) };
@@ -145,15 +150,25 @@ enum smb_step tree_connect_try(int fd, enum smb_step last, uint64_t deadline_ms,
 	return SMB_STEP_TREE;
 }
 
-/* A host that is not allowed gets a NetBIOS error (smbd_process(), source3/smbd/smb2_process.c). A module that fails
- * gives BAD_NETWORK_NAME or UNSUCCESSFUL (make_connection_snum(), source3/smbd/smb2_service.c). */
+/* A refused negotiation is refused to every client. A module that fails gives BAD_NETWORK_NAME or UNSUCCESSFUL
+ * (make_connection_snum(), source3/smbd/smb2_service.c). */
 bool tree_connect_is_denied(enum smb_step step, const struct smb_probe *p)
 {
-	if (p->result != SMB_PROBE_REFUSES)
-		return step == SMB_STEP_NEGOTIATE && p->result == SMB_PROBE_NOT_SMB2;
+	if (step == SMB_STEP_NEGOTIATE || p->result != SMB_PROBE_REFUSES)
+		return p->result == SMB_PROBE_DENIES;
 	if (step == SMB_STEP_TREE)
 		return p->status == STATUS_ACCESS_DENIED;
 	return p->status == STATUS_ACCESS_DENIED || p->status == STATUS_LOGON_FAILURE ||
 	       p->status == STATUS_NOT_SUPPORTED || p->status == STATUS_NTLM_BLOCKED ||
-	       (step == SMB_STEP_SESSION && p->status == STATUS_INVALID_PARAMETER);
+	       p->status == STATUS_INVALID_PARAMETER;
+}
+
+/* set_conn_force_user_group(), in the same file */
+const char *tree_connect_missing_account(enum smb_step step, const struct smb_probe *p)
+{
+	if (step != SMB_STEP_TREE || p->result != SMB_PROBE_REFUSES)
+		return NULL;
+	if (p->status == STATUS_NO_SUCH_USER || p->status == STATUS_NOT_IN_GROUP)
+		return "force user";
+	return p->status == STATUS_NO_SUCH_GROUP ? "force group" : NULL;
 }

@@ -13,5 +13,7 @@ enum smb_step tree_connect_try(int fd, enum smb_step last, uint64_t deadline_ms,
 			       struct smb_probe *p);
 /* Whether that outcome only means that the server's settings keep this client out */
 bool tree_connect_is_denied(enum smb_step step, const struct smb_probe *p);
+/* "force user" or "force group", if the tree connect has failed because of that account; otherwise NULL */
+const char *tree_connect_missing_account(enum smb_step step, const struct smb_probe *p);
 
 #endif

@@ -2,6 +2,7 @@
 /* fuzz_smb_probe.c: any bytes as an SMB server's answer to a probe, and as all its answers on a connection */
 #include <stdlib.h>
 #include <unistd.h>
+#include "lib/smbd/smb1.h"
 #include "lib/smbd/tree_connect.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len);
@@ -36,6 +37,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 	smb_probe_say(&probe, text, sizeof(text));
 	if (probe.result == SMB_PROBE_ANSWERS && (probe.dialect < 0x0202 || probe.dialect > 0x0311))
 		abort();
+	smb1_answer(slice_of(p, len), &probe);
+	smb_probe_say(&probe, text, sizeof(text));
 	answers_play(p, len);
 	return 0;
 }

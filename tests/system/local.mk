@@ -11,6 +11,10 @@ tests_system_cluster_many_records_LDFLAGS = -no-install
 noinst_PROGRAMS += tests/system/samba/judge-db
 tests_system_samba_judge_db_SOURCES = tests/system/samba/judge-db.c
 tests_system_samba_judge_db_LDADD = libfiles.a libcotdb-base.a $(TDB_LIBS)
+noinst_PROGRAMS += tests/system/samba/connect-probe
+tests_system_samba_connect_probe_SOURCES = tests/system/samba/connect-probe.c
+tests_system_samba_connect_probe_LDADD = $(cotdb_watch_LDADD)
+tests_system_samba_connect_probe_LDFLAGS = -Wl,--wrap=admission_daemon
 noinst_PROGRAMS += tests/system/ctdb/fill-db
 tests_system_ctdb_fill_db_SOURCES = tests/system/ctdb/fill-db.c
 tests_system_ctdb_fill_db_LDADD = libcotdb-base.a $(TDB_LIBS)

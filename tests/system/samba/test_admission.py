@@ -75,8 +75,6 @@ def test_settings():
     with Samba(1) as c:
         wait_state(c, "connect", "ok", 1)
         expect_no_log(c, 1)
-        # The monitor fails if it is denied, and smbd logs that each time
-        c.sh(1, "crm_resource -r c_smbd --meta -p maintenance -v true && crm_resource --wait")
         for lines, word in SETTINGS:
             def is_noticed():
                 test = facts(c, 1)["connect"]
@@ -86,12 +84,11 @@ def test_settings():
             configure(c, 1, lines)
             c.wait(repr(lines), is_noticed, 30, 1)
             assert not word or word in str(health(c)["not_tested"])
-            if "hosts" in lines or "preexec" in lines:
+            if "preexec" in lines:
                 c.wait_rest("the log is quiet for two probes", lambda: c.sh(1, LOGS), 30, rest=15)
 
         configure(c, 1, "smb ports = 4455\ninterfaces = 10.77.0.1/24\nbind interfaces only = yes")
-        c.sh(1, "crm_resource -r c_smbd --meta -d maintenance && crm_resource --wait && "
-                "crm_resource -r c_smbd --restart", 120)
+        c.sh(1, "crm_resource -r c_smbd --restart", 120)
         assert ":445 " not in c.sh(1, "ss -Htln")
         wait_state(c, "connect", "ok", 1)
         assert facts(c, 1)["connect"]["not_tested"] is None

@@ -6,16 +6,14 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <cmocka.h>
-#include <netinet/in.h>
-#include <signal.h>
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 #include "lib/cursor.h"
-#include "lib/smbd/probe.h"
+#include "lib/smbd/smb1.h"
+#include "lib/smbd/smb2.h"
 
 #define ANSWER_SIZE 136 /* header, body, and a token of 8 bytes */
 enum {
@@ -60,16 +58,18 @@ static enum smb_probe_result result_of(const uint8_t *p, size_t len, struct smb_
 
 static void request_can_be_read(void **state)
 {
+	static const uint16_t types[] = { 1, 2, 8 }; /* preauthentication, encryption, signing */
 	uint8_t p[SMB_PROBE_REQUEST_SIZE];
+	size_t padding = 0;
 	struct cursor c;
 	uint32_t id, contexts;
-	uint16_t size = 0, count = 0, dialect, type, len;
+	uint16_t size = 0, count = 0, dialect, type = 0, len = 0;
 
 	(void)state;
-	assert_int_equal(smb_probe_request(p, sizeof(p)), sizeof(p));
+	assert_int_equal(smb_probe_request(p, sizeof(p), true), sizeof(p));
 	assert_int_equal(p[3], sizeof(p) - 4);
-	assert_int_equal(smb_probe_request(p, sizeof(p) - 1), 0);
-	assert_int_equal(smb_probe_request(p, sizeof(p)), sizeof(p));
+	assert_int_equal(smb_probe_request(p, sizeof(p) - 1, true), 0);
+	assert_int_equal(smb_probe_request(p, sizeof(p), true), sizeof(p));
 	c = cursor_of(p + 4, sizeof(p) - 4);
 	assert_false(cursor_le32(&c, &id) || cursor_skip(&c, 60) || cursor_le16(&c, &size) ||
 		     cursor_le16(&c, &count) || cursor_skip(&c, 24) || cursor_le32(&c, &contexts) ||
@@ -82,11 +82,11 @@ static void request_can_be_read(void **state)
 	assert_int_equal(dialect, 0x0311);
 	c = cursor_of(p + 4, sizeof(p) - 4);
 	assert_false(cursor_skip(&c, contexts));
-	for (uint16_t expected = 1; expected <= 2; expected++) {
-		assert_false(cursor_le16(&c, &type) || cursor_le16(&c, &len) ||
-			     cursor_skip(&c, 4U + len) ||
-			     cursor_skip(&c, expected == 1 ? 2 : 0)); /* to a multiple of 8 */
-		assert_int_equal(type, expected);
+	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+		assert_false(cursor_skip(&c, padding) || cursor_le16(&c, &type) ||
+			     cursor_le16(&c, &len) || cursor_skip(&c, 4U + len));
+		assert_int_equal(type, types[i]);
+		padding = (8 - len % 8U) % 8;
 	}
 	assert_false(cursor_end(&c));
 }
@@ -162,49 +162,49 @@ static void address_in_numbers(void **state)
 	assert_true(smb_probe_ask("127.0.0.1", 65536, 10, &probe) < 0);
 }
 
-/* "hosts deny = ALL", and "hosts allow" with the network of 127.0.0.2 alone: what smbd does then */
-static void serve_all_but_loopback(int fd)
+/* The server sends these bytes, and has closed the connection before the request */
+static enum smb_probe_result exchange_of(const char *sent, size_t len)
 {
-	static const uint8_t denied[] = { 0x83, 0, 0, 1, 0x81 };
-	uint8_t request[SMB_PROBE_REQUEST_SIZE], answer[4 + ANSWER_SIZE] = { 0, 0, 0, ANSWER_SIZE };
+	static uint8_t answer[SMB_PROBE_ANSWER_SIZE];
+	enum smb_probe_result result;
+	size_t answer_len;
+	int fd[2];
 
-	good_answer(answer + 4);
-	for (;;) {
-		struct sockaddr_in from = { 0 };
-		socklen_t len = sizeof(from);
-		int client = accept(fd, (struct sockaddr *)&from, &len);
-		bool is_denied = from.sin_addr.s_addr == htonl(INADDR_LOOPBACK);
-
-		if (client < 0 || recv(client, request, sizeof(request), MSG_WAITALL) < 0 ||
-		    send(client, is_denied ? denied : answer,
-			 is_denied ? sizeof(denied) : sizeof(answer), MSG_NOSIGNAL) < 0)
-			_exit(1);
-		(void)close(client);
-	}
+	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fd), 0);
+	assert_int_equal(write(fd[1], sent, len), len);
+	(void)close(fd[1]);
+	result = smb2_exchange(fd[0], slice_of("?", 1), answer, &answer_len, UINT64_MAX);
+	(void)close(fd[0]);
+	return result;
 }
 
-static void denied_loopback(void **state)
+static void netbios_packets(void **state)
 {
-	struct sockaddr_in at = { .sin_family = AF_INET,
-				  .sin_addr.s_addr = htonl(INADDR_LOOPBACK + 1) };
-	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	socklen_t len = sizeof(at);
+	(void)state;
+	assert_int_equal(exchange_of("\x83\0\0\1\x81", 5), SMB_PROBE_DENIES);
+	assert_int_equal(exchange_of("\x83\0\0\2\x81", 5), SMB_PROBE_NOT_SMB2);
+	assert_int_equal(exchange_of("\x85\0\0\0\0\0\0\1?", 9), SMB_PROBE_ANSWERS);
+	assert_int_equal(exchange_of("\x85\0\0\0", 4), SMB_PROBE_CLOSES);
+	assert_int_equal(exchange_of("HTTP/1.1", 8), SMB_PROBE_NOT_SMB2);
+}
+
+static void smb1_answers(void **state)
+{
+	uint8_t p[ANSWER_SIZE] = { 0xFF, 'S', 'M', 'B', 0x72, [9] = 0x80, [32] = 1, 4, 0 };
 	struct smb_probe probe;
-	pid_t server;
 
 	(void)state;
-	assert_int_equal(bind(fd, (struct sockaddr *)&at, len), 0);
-	assert_int_equal(listen(fd, 4), 0);
-	assert_int_equal(getsockname(fd, (struct sockaddr *)&at, &len), 0);
-	server = fork();
-	if (server == 0)
-		serve_all_but_loopback(fd);
-	assert_true(server > 0);
-	smb_probe_ask_local((struct sockaddr *)&at, len, SMB_PROBE_FULL, 20000, &probe);
-	(void)kill(server, SIGKILL);
-	assert_int_equal(waitpid(server, NULL, 0), server);
-	(void)close(fd);
-	assert_int_equal(probe.result, SMB_PROBE_ANSWERS);
+	for (size_t len = 0; len <= 35; len++) {
+		smb1_answer(slice_of(p, len), &probe);
+		assert_int_equal(probe.result, len < 35 ? SMB_PROBE_CLOSES : SMB_PROBE_ANSWERS);
+	}
+	assert_int_equal(probe.dialect, SMB_DIALECT_1);
+	set(p, 33, 0xFFFF, 2);
+	smb1_answer(slice_of(p, sizeof(p)), &probe);
+	assert_int_equal(probe.result, SMB_PROBE_REFUSES);
+	good_answer(p); /* so the server has not closed the first connection for lack of SMB2 */
+	smb1_answer(slice_of(p, sizeof(p)), &probe);
+	assert_int_equal(probe.result, SMB_PROBE_CLOSES);
 }
 
 int main(void)
@@ -212,7 +212,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(request_can_be_read), cmocka_unit_test(good_answer_counts),
 		cmocka_unit_test(bad_answers_do_not),  cmocka_unit_test(refusal_has_its_status),
-		cmocka_unit_test(address_in_numbers),  cmocka_unit_test(denied_loopback),
+		cmocka_unit_test(address_in_numbers),  cmocka_unit_test(netbios_packets),
+		cmocka_unit_test(smb1_answers),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
