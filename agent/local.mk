@@ -35,6 +35,7 @@ cotdb_smbd_keeper_SOURCES = \
 	agent/keeper/health.c \
 	agent/keeper/keeper.h \
 	agent/keeper/left.c \
+	agent/keeper/log.c \
 	agent/keeper/main.c \
 	agent/keeper/reason.def \
 	agent/keeper/recall.c \

@@ -89,6 +89,11 @@ void keeper_mark(const struct process *keeper, char mark[KEEPER_MARK]);
 int keeper_note(int fd, const struct keeper_options *o, enum keeper_state state, const char *words,
 		const struct keeper_id *started_by);
 
+/* A warning for syslog. It never waits, and may drop the line. */
+void keeper_log(const char *format, ...) __attribute__((format(printf, 1, 2)));
+/* Call it now and then: logs how many lines were dropped, as soon as that is possible */
+void keeper_log_dropped(void);
+
 /* ---- processes without a keeper (left.c) ----------------------------------------------- */
 
 /* The earlier of two times */

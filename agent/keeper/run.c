@@ -37,7 +37,6 @@
 #include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
-#include <syslog.h>
 #include <unistd.h>
 #include "daemon/common/socket_path.h"
 #include "lib/smbd/build.h"
@@ -399,8 +398,7 @@ static void link_restore(const struct keeper *k)
 
 	if (k->link_target[0] != '\0' && lstat(k->o->socket, &st) != 0 &&
 	    socket_path_link(k->o->socket, k->link_target) == 0)
-		syslog(LOG_DAEMON | LOG_WARNING,
-		       "the link to cotdb's socket was removed; created it again | link=%s",
+		keeper_log("the link to cotdb's socket was removed; created it again | link=%s",
 		       k->o->socket);
 }
 
@@ -408,9 +406,7 @@ static void link_restore(const struct keeper *k)
 static void files_restore(struct keeper *k)
 {
 	if (keeper_file_restore(&k->run_fd, k->o->run_dir, k->o->name) > 0)
-		syslog(
-		    LOG_DAEMON | LOG_WARNING,
-		    "the run file of smbd was removed or replaced; created it again | resource=%s",
+		keeper_log("the run file of smbd was removed or replaced; created it again | resource=%s",
 		    k->o->name);
 	if (k->version_fd >= 0 && k->end_since_ms == 0)
 		(void)run_file_restore(&k->version_fd, k->version_path, false);
@@ -428,6 +424,7 @@ static int wait_ended(struct keeper *k)
 		if (poll(&p, 1, (int)(k->end_since_ms != 0 ? PASS_MS : RUN_FILE_LOOK_MS)) > 0)
 			on_signal(k);
 		files_restore(k);
+		keeper_log_dropped();
 		if (k->end_since_ms == 0)
 			continue;
 		is_empty = end_pass(k);
@@ -479,8 +476,7 @@ static int daemons_start(struct keeper *k)
 /* What has ended, has; as if the keeper had just been started */
 static int daemons_restart(struct keeper *k)
 {
-	syslog(LOG_DAEMON | LOG_WARNING,
-	       "restarting smbd: it exited because cotdb-engine did | resource=%s", k->o->name);
+	keeper_log("restarting smbd: it exited because cotdb-engine did | resource=%s", k->o->name);
 	k->restarted_ms = monotonic_ms();
 	k->restart_until_ms = k->end_since_ms = k->kill_since_ms = 0;
 	k->words[0] = '\0';

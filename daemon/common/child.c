@@ -16,6 +16,7 @@
 #include "ipc.h"
 #include "lib/compat.h"
 #include "lib/fd.h"
+#include "log_queue.h"
 
 static void signals_reset(void)
 {
@@ -54,6 +55,8 @@ int oom_score_set(const char *score)
 
 pid_t child_exec(const char *path, char *const *argv, int fd, const char *oom_score)
 {
+	const int *log = log_queue_descriptors();
+	unsigned int next = LOG_QUEUE_FD;
 	pid_t pid = child_fork();
 
 	if (pid != 0)
@@ -62,7 +65,10 @@ pid_t child_exec(const char *path, char *const *argv, int fd, const char *oom_sc
 	(void)oom_score_set(oom_score); /* not allowed here: then no protection */
 	if (fd == IPC_FD ? fcntl(fd, F_SETFD, 0) < 0 : dup2(fd, IPC_FD) < 0)
 		_exit(127);
-	if (close_range(IPC_FD + 1, ~0U, 0) != 0)
+	for (int i = 0; log != NULL && i < LOG_QUEUE_FDS; i++)
+		if (dup2(log[i], (int)next++) < 0)
+			_exit(127);
+	if (close_range(next, ~0U, 0) != 0)
 		_exit(127);
 	execv(path, argv);
 	_exit(127);

@@ -16,6 +16,8 @@ libcommon_a_SOURCES = \
 	daemon/common/list.h \
 	daemon/common/log.c daemon/common/log.h \
 	daemon/common/log_qb.c \
+	daemon/common/log_queue.c daemon/common/log_queue.h \
+	daemon/common/log_writer.c daemon/common/log_writer.h \
 	daemon/common/loop.c daemon/common/loop.h \
 	daemon/common/fault.def daemon/common/options.c daemon/common/options.def daemon/common/options.h \
 	daemon/common/options_reload.c daemon/common/options_reload.h \

@@ -2,7 +2,7 @@
 /*
  * log.h: one log for supervisor, engine and helpers, on libqb: syslog, a file or standard error
  * (options log_level, log_file), and a flight recorder in memory that bug() writes to run_dir.
- * Helpers without libqb have the engine log for them (helper_begin.h).
+ * Helpers without libqb have the engine log for them (helper_begin.h). Logging never waits for the output (log_queue.h).
  *
  * A line is a sentence, then " | " and key=value pairs when there are any:
  *   log_notice("recovery waits for fencing | view=%u node=%s", view, node);
@@ -34,8 +34,6 @@ int log_open(const char *ident, const struct options *o);
 /* The same with another sink, borrowed until log_close(): 0, -EINVAL: no such level */
 int log_sink_set(const struct log_sink *sink, const char *ident, const struct options *o);
 void log_close(void);
-/* SIGHUP: the file was rotated away (which is also noticed without). Not in a signal handler. */
-int log_reopen(void);
 /* Changes the level while running: LOG_ERR ... LOG_LEVEL_TRACE; and tells it */
 void log_level_set(int level);
 int log_level(void);

@@ -34,7 +34,7 @@ struct space {
 /* The sizes of this node's databases in that directory; all 0 if it cannot be read */
 struct space_files space_files(const char *dir);
 /* Measures a directory's free space. 0; -ENOENT: there is no such directory (the log goes to syslog); -errno. A
- * filesystem's numbers are in the kernel's memory, so this does not wait for a disk. */
+ * local filesystem's numbers are in the kernel's memory, so this does not wait for a disk. */
 int space_look(const struct options *o, enum space_folder directory,
 	       const struct space_files *files, struct space *s);
 /* "12 MiB are free in /run/cotdb/volatile (volatile_dir), 16 MiB are needed": without a full stop

@@ -137,13 +137,6 @@ static int32_t engine_terminated(int32_t signal, void *data)
 	return 0;
 }
 
-static int32_t engine_hung_up(int32_t signal, void *data)
-{
-	(void)signal, (void)data;
-	log_reopen();
-	return 0;
-}
-
 /* All but the boot id is for the helpers too */
 static int engine_parse(struct engine *e, struct options *o, int argc, char **argv)
 {
@@ -507,8 +500,8 @@ int main(int argc, char **argv)
 	if (e.loop == NULL)
 		return 1;
 	signal(SIGPIPE, SIG_IGN);
+	signal(SIGHUP, SIG_IGN);
 	loop_signal_add(e.loop, SIGTERM, &e, engine_terminated);
-	loop_signal_add(e.loop, SIGHUP, &e, engine_hung_up);
 
 	if (engine_start(&e)) {
 		log_notice("cotdb-engine started | node=%s boot_id=%016" PRIx64,

@@ -22,6 +22,7 @@
 #include <unistd.h>
 #include "addresses/addresses.h"
 #include "daemon/common/log.h"
+#include "daemon/common/log_queue.h"
 
 #define CHECK_MS     250U
 #define DISK_TIMES   4U	     /* disks are checked only in every fourth round */
@@ -97,10 +98,14 @@ static bool directory_check(struct engine *e, enum space_folder directory, uint6
 			? e->disk_error
 			: 0;
 
-	w->is_seen[directory] =
-	    space_look(e->options, directory,
-		       directory == SPACE_VOLATILE ? &w->volatile_files : &w->persistent_files,
-		       &w->seen[directory]) == 0;
+	if (directory == SPACE_LOG)
+		w->is_seen[directory] = log_queue_space(&w->seen[directory]) == 0;
+	else
+		w->is_seen[directory] =
+		    space_look(e->options, directory,
+			       directory == SPACE_VOLATILE ? &w->volatile_files
+							   : &w->persistent_files,
+			       &w->seen[directory]) == 0;
 	if (error != 0 && w->seen[directory].write_error == 0) {
 		w->seen[directory].write_error = error;
 		w->seen[directory].level = SPACE_SHORT;

@@ -18,6 +18,7 @@
 #include "daemon/common/fatal.h"
 #include "daemon/common/child.h"
 #include "daemon/common/log.h"
+#include "daemon/common/log_queue.h"
 #include "lib/version.h"
 
 #define EXIT_DISK_MS 3000U /* for what is being written */
@@ -281,6 +282,7 @@ void supervisor_after_event(struct supervisor *s)
 {
 	pause_log(s);
 	supervisor_files_restore(s);
+	log_queue_watch();
 	reclock_leave_progress(s);
 	while (work_do(s)) {
 	}
@@ -336,26 +338,13 @@ static int32_t on_stop(int32_t sig, void *data)
 	return 0;
 }
 
-static int32_t on_hangup(int32_t sig, void *data)
-{
-	int rc = log_reopen(); /* engine and helpers notice by themselves */
-
-	(void)sig;
-	(void)data;
-	if (rc != 0)
-		log_error(
-		    "cannot reopen the log file; log lines may be lost; check log_file | error=%s",
-		    strerror(-rc));
-	return 0;
-}
-
 static int signals_watch(struct supervisor *s)
 {
 	(void)signal(SIGPIPE, SIG_IGN);
+	(void)signal(SIGHUP, SIG_IGN); /* cotdb-log notices a rotated file by itself */
 	return loop_signal_add(s->loop, SIGCHLD, s, on_child) != 0 ||
 		       loop_signal_add(s->loop, SIGTERM, s, on_stop) != 0 ||
-		       loop_signal_add(s->loop, SIGINT, s, on_stop) != 0 ||
-		       loop_signal_add(s->loop, SIGHUP, s, on_hangup) != 0
+		       loop_signal_add(s->loop, SIGINT, s, on_stop) != 0
 		   ? -ENOMEM
 		   : 0;
 }

@@ -432,13 +432,14 @@ bool engine_reaped(struct supervisor *s, pid_t pid, int status)
 	return true;
 }
 
-/* Whether it is a living child of ours, in that group, a TDB worker */
+/* Whether it is a living child of ours, in that group, a TDB worker. The group is tested first, because /proc/PID/stat
+ * may wait while that process is in execve(), where closing a file may hang (do_task_stat() of Linux). */
 static bool is_worker(pid_t pid, pid_t group)
 {
 	struct process p;
 
-	return proc_stat(pid, &p) && p.parent == getpid() && p.group == group && p.state != 'Z' &&
-	       strcmp(p.program, WORKER_COMM) == 0;
+	return getpgid(pid) == group && proc_stat(pid, &p) && p.parent == getpid() &&
+	       p.state != 'Z' && strcmp(p.program, WORKER_COMM) == 0;
 }
 
 static bool has_worker(pid_t group)

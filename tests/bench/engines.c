@@ -335,11 +335,6 @@ int log_open(const char *ident, const struct options *o)
 	return log_sink_set(&sink, ident, o);
 }
 
-int log_reopen(void)
-{
-	return 0;
-}
-
 /* ---- begin and end --------------------------------------------------------------------------- */
 
 static uint16_t free_port(void)

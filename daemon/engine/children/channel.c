@@ -16,6 +16,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "daemon/common/log.h"
+#include "daemon/common/log_queue.h"
 #include "daemon/engine/realtime.h"
 #include "lib/compat.h"
 #include "lib/proc.h"
@@ -211,12 +212,13 @@ int channel_open(struct channel *c, struct engine *e, int fd, size_t queue_max,
 	return rc;
 }
 
-static int channel_spawn(pid_t *pid, const char *path, char *const argv[], int fd)
+/* log: of log_queue_descriptors(), or NULL */
+static int channel_spawn(pid_t *pid, const char *path, char *const argv[], int fd, const int *log)
 {
 	posix_spawn_file_actions_t actions;
 	posix_spawnattr_t attr;
 	sigset_t all, none;
-	int rc;
+	int next = LOG_QUEUE_FD, rc;
 
 	sigfillset(&all);
 	sigemptyset(&none);
@@ -229,8 +231,10 @@ static int channel_spawn(pid_t *pid, const char *path, char *const argv[], int f
 		posix_spawnattr_setsigmask(&attr, &none);
 		posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
 		rc = posix_spawn_file_actions_adddup2(&actions, fd, IPC_FD);
+		for (int i = 0; rc == 0 && log != NULL && i < LOG_QUEUE_FDS; i++)
+			rc = posix_spawn_file_actions_adddup2(&actions, log[i], next++);
 		if (rc == 0)
-			rc = posix_spawn_file_actions_addclosefrom_np(&actions, IPC_FD + 1);
+			rc = posix_spawn_file_actions_addclosefrom_np(&actions, next);
 		if (rc == 0)
 			rc = posix_spawn(pid, path, &actions, &attr, argv, environ);
 		posix_spawnattr_destroy(&attr);
@@ -256,7 +260,8 @@ int channel_child(struct channel *c, struct engine *e, const char *program, size
 	if (rc == 0) {
 		e->child_argv[0] = path;
 		realtime_suspend();
-		rc = channel_spawn(&pid, path, e->child_argv, pair[1]);
+		rc = channel_spawn(&pid, path, e->child_argv, pair[1],
+				   events->opens_log ? log_queue_descriptors() : NULL);
 		realtime_resume();
 		e->child_argv[0] = NULL;
 	}

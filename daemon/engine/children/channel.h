@@ -21,6 +21,7 @@ struct channel_events {
 	/* The other end is gone or talks nonsense. The channel is closed already. */
 	void (*ended)(struct channel *c);
 	bool is_background; /* behind everything else */
+	bool opens_log;	    /* the child calls log_open(), and inherits the log's queue */
 };
 
 struct channel {

@@ -394,6 +394,7 @@ static void pacemaker_ended(struct channel *ch)
 static const struct channel_events pacemaker_events = {
 	.packet = pacemaker_packet,
 	.ended = pacemaker_ended,
+	.opens_log = true,
 };
 
 /* ---- what the engine sends it

@@ -116,6 +116,7 @@
 #include <unistd.h>
 #include "config.h"
 #include "daemon/common/journal.h"
+#include "daemon/common/log_queue.h"
 #include "daemon/engine/controls/refusals.h"
 #include "status_json.h"
 
@@ -134,6 +135,7 @@ static json *node_json(const struct engine *e)
 	add_number(to, "start_time", (uint64_t)start);
 	int64_t up_ms = now.tv_sec * 1000 + now.tv_nsec / 1000000 - e->start_time_us / 1000;
 	add_number(to, "uptime_ms", up_ms > 0 ? (uint64_t)up_ms : 0);
+	add_number(to, "dropped_log_lines", log_queue_dropped());
 	return to;
 }
 

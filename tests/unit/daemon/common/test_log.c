@@ -3,6 +3,7 @@
  * test_log.c: log, fatal(), bug() and fsm_move(), each in a process of its own, as they end one or
  * keep state of one.
  */
+#include <errno.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -11,6 +12,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 #include <qb/qblog.h>
@@ -19,6 +22,8 @@
 #include "daemon/core/invariant.h"
 #include "daemon/common/fatal.h"
 #include "daemon/common/log.h"
+#include "daemon/common/log_queue.h"
+#include "lib/fd.h"
 
 static char dir[64], file[128], text[65536];
 
@@ -63,6 +68,8 @@ static int status_of(void (*what)(void))
 		_exit(0);
 	}
 	assert_int_equal(waitpid(pid, &status, 0), pid);
+	while (wait(NULL) > 0) /* its cotdb-log */
+		;
 	return status;
 }
 
@@ -113,11 +120,15 @@ static void levels_are_kept(void **state)
 static void do_rotate(void)
 {
 	char aside[160];
+	struct stat st;
 
+	(void)alarm(60);
 	begin("notice");
 	log_notice("before");
+	while (stat(file, &st) != 0 || st.st_size == 0)
+		(void)usleep(1000);
 	snprintf(aside, sizeof(aside), "%s.1", file);
-	if (rename(file, aside) != 0 || log_reopen() != 0)
+	if (rename(file, aside) != 0)
 		_exit(98);
 	log_notice("after");
 	log_close();
@@ -129,6 +140,93 @@ static void a_rotated_file_is_opened_anew(void **state)
 	assert_int_equal(status_of(do_rotate), 0);
 	assert_non_null(strstr(content(file), "after"));
 	assert_null(strstr(text, "before"));
+}
+
+static void a_file_that_cannot_be_opened_is_refused(void **state)
+{
+	struct options o;
+
+	(void)state;
+	options_init(&o);
+	o.text[OPTION_log_file] = dir;
+	assert_int_equal(log_open("test", &o), -EISDIR);
+}
+
+#define FLOOD_LINES 20000
+static int output[2], flooded[2];
+
+static void flood_standard_error(void)
+{
+	uint64_t dropped;
+
+	(void)alarm(60);
+	if (dup2(output[1], STDERR_FILENO) < 0)
+		_exit(98);
+	strcpy(file, "-");
+	begin("notice");
+	for (int i = 0; i < FLOOD_LINES; i++)
+		log_notice("line number %d", i);
+	dropped = log_queue_dropped();
+	(void)fd_write(flooded[1], &dropped, sizeof(dropped));
+}
+
+static void do_flood(void)
+{
+	flood_standard_error();
+	(void)pause();
+}
+
+static void each_line_is_written_or_counted(void **state)
+{
+	unsigned int lines = 0, reported = 0;
+	uint64_t dropped = 0;
+	pid_t pid;
+	FILE *f;
+
+	(void)state;
+	assert_true(pipe(output) == 0 && pipe(flooded) == 0);
+	pid = fork();
+	if (pid == 0)
+		do_flood();
+	close(output[1]);
+	close(flooded[1]);
+	assert_int_equal(fd_read(flooded[0], &dropped, sizeof(dropped)), sizeof(dropped));
+	assert_true(dropped > 0);
+	f = fdopen(output[0], "r");
+	while (lines + reported < FLOOD_LINES && fgets(text, sizeof(text), f) != NULL) {
+		const char *count = strstr(text, "| lines=");
+
+		lines += strstr(text, "line number") != NULL;
+		reported += count != NULL ? (unsigned int)atoi(count + strlen("| lines=")) : 0;
+	}
+	assert_int_equal(reported, dropped);
+	assert_int_equal(lines + reported, FLOOD_LINES);
+	assert_int_equal(kill(pid, SIGKILL), 0);
+	while (wait(NULL) > 0)
+		;
+	fclose(f);
+	close(flooded[0]);
+}
+
+static void do_flood_and_close(void)
+{
+	flood_standard_error();
+	log_close();
+}
+
+/* status_of() also waits for cotdb-log */
+static void nothing_stays_behind_for_a_stalled_log(void **state)
+{
+	(void)state;
+	assert_true(pipe(output) == 0 && pipe(flooded) == 0);
+	(void)alarm(60);
+	assert_int_equal(status_of(do_flood_and_close), 0);
+	assert_int_equal(status_of(flood_standard_error), 0);
+	(void)alarm(0);
+	for (int i = 0; i < 2; i++) {
+		close(output[i]);
+		close(flooded[i]);
+	}
 }
 
 static void do_fatal(void)
@@ -268,10 +366,17 @@ int main(void)
 		cmocka_unit_test_setup_teardown(fatal_ends_with_the_code_of_the_reason, set_up,
 						tear_down),
 		cmocka_unit_test_setup_teardown(bug_writes_the_flight_recorder, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(a_file_that_cannot_be_opened_is_refused, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(each_line_is_written_or_counted, set_up, tear_down),
+		cmocka_unit_test_setup_teardown(nothing_stays_behind_for_a_stalled_log, set_up,
+						tear_down),
 		cmocka_unit_test(the_recorder_gives_whole_lines),
 		cmocka_unit_test(a_move_against_the_table_is_a_bug),
 		cmocka_unit_test(a_move_against_the_invariant_is_a_bug),
 	};
 
+	if (prctl(PR_SET_CHILD_SUBREAPER, 1) != 0)
+		return 1;
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
