@@ -63,6 +63,7 @@ libcommand_a_SOURCES = \
 	tools/cotdb/health/gather.c \
 	tools/cotdb/health/health.h \
 	tools/cotdb/health/judge.c tools/cotdb/health/judge.h \
+	tools/cotdb/health/floors_text.c tools/cotdb/health/floors_text.h \
 	tools/cotdb/health/judge_accounts.c \
 	tools/cotdb/health/judge_admission.c \
 	tools/cotdb/health/judge_agreement.c \

@@ -7,6 +7,7 @@
  *              "awaited": [ "node1", ... ] (by the data gate),
  *              "skipped": [ "node1", ... ] (a start was forced without them, and they have not joined since),
  *              "awaited_unlisted": 0, "skipped_unlisted": 0 (how many of these are not in corosync's nodelist),
+ *              "unlisted_nodes": [ "node1", ... ] (their names),
  *              "missing": [ { "database": "passdb.tdb", "version": "17.4" (null: it has no floor),
  *                             "nodes": [ "node1", ... ] (that had it last, and are in the nodelist),
  *                             "unlisted": 0 (how many others had it), "local_version": "15.2" (null: none),
@@ -28,18 +29,15 @@
 
 static json *nodes_json(const struct engine *e, const struct node_set *nodes)
 {
-	const struct node_set listed = core_nodes_listed(e->core, nodes);
 	json *list = json_object_new_array();
-	char number[16], text[CORE_NAME_SIZE + sizeof(CORE_UNLISTED)];
+	char number[16];
 
 	for (struct pnn i = { 0 }; pnn_is_valid(i); i.v++) {
 		if (!node_set_has(nodes, i) || json_object_array_length(list) == NODES_LISTED)
 			continue;
 		const char *name = core_node_name(e->core, i);
 		snprintf(number, sizeof(number), "pnn %" PRIu32, i.v);
-		snprintf(text, sizeof(text), "%s%s", name[0] ? name : number,
-			 node_set_has(&listed, i) ? "" : CORE_UNLISTED);
-		json_object_array_add(list, json_object_new_string(text));
+		json_object_array_add(list, json_object_new_string(name[0] ? name : number));
 	}
 	return list;
 }
@@ -47,6 +45,20 @@ static json *nodes_json(const struct engine *e, const struct node_set *nodes)
 static uint32_t unlisted_count(const struct engine *e, const struct node_set *nodes)
 {
 	return nodes->n - core_nodes_listed(e->core, nodes).n;
+}
+
+static json *unlisted_json(const struct engine *e, const struct core_floors_status *s)
+{
+	struct node_set nodes = s->awaited;
+
+	for (struct pnn i = { 0 }; pnn_is_valid(i); i.v++)
+		if (node_set_has(&s->skipped, i))
+			node_set_put(&nodes, i, true);
+	const struct node_set listed = core_nodes_listed(e->core, &nodes);
+	for (struct pnn i = { 0 }; pnn_is_valid(i); i.v++)
+		if (node_set_has(&listed, i))
+			node_set_put(&nodes, i, false);
+	return nodes_json(e, &nodes);
 }
 
 static void version_add(json *to, const char *name, const struct core_content *version)
@@ -176,6 +188,7 @@ json *status_floors_json(struct engine *e, uint64_t now_ms)
 	json_object_object_add(to, "skipped", nodes_json(e, &s.skipped));
 	add_number(to, "awaited_unlisted", unlisted_count(e, &s.awaited));
 	add_number(to, "skipped_unlisted", unlisted_count(e, &s.skipped));
+	json_object_object_add(to, "unlisted_nodes", unlisted_json(e, &s));
 	json_object_object_add(to, "missing", missing);
 	add_number(to, "missing_count",
 		   s.awaited.n > 0 ? older_list(e, missing) : lost_list(e, missing));

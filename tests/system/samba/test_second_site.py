@@ -138,9 +138,11 @@ def test_removed_node_without_a_witness(cluster):
     c = cluster(2, "--token", "3000", "--param", "recovery_lock=")
     remove_node2(c)
     c.online(1)
-    for name in "data-awaited", "loss-accepted":
+    for name, field in ("data-awaited", "awaited"), ("loss-accepted", "skipped"):
         problem = c.wait(name, lambda: health_problems(c, 1).get(name), 60, 1)
         assert "(not in the nodelist)" in problem["detail"] and not NAMES_A_NODE.search(problem["advice"])
         assert name != "data-awaited" or "(not in the nodelist)" in c.daemon(1)["text"]
+        floors = cotdb_status(c, 1)["floors"]
+        assert floors[field] == floors["unlisted_nodes"] and floors[field] in ([c.name(2)], ["pnn 1"])
         c.sh(1, problem["command"] + " --yes")
     assert c.sh(1, "ctdb pfetch kept.tdb key").strip() == "old" and "loss-accepted" not in health_problems(c, 1)

@@ -98,6 +98,7 @@ static void storage_trouble(struct core *c)
 						 .awaited = held.holders,
 						 .skipped = held.holders,
 						 .error = "the disk is full" };
+	node_set_put(&c->floors.skipped, pnn_of(3), true); /* not in the nodelist */
 	c->space.level = SPACE_SHORT;
 	c->space.write_error = EIO;
 	file_write("passdb.tdb.0.replaced-20261218T174000Z", "");

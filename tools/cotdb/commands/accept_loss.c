@@ -20,6 +20,7 @@
 #include "lib/status/field.h"
 #include "tools/common/clean.h"
 #include "tools/cotdb/ask.h"
+#include "tools/cotdb/health/floors_text.h"
 #include "tools/cotdb/output/status_text.h"
 #include "tools/cotdb/output/table.h"
 
@@ -188,9 +189,9 @@ static void databases_print(const struct tool *t, json *loss)
 	putchar('\n');
 }
 
-static void loss_print(const struct tool *t, json *loss)
+static void loss_print(const struct tool *t, json *status, json *loss)
 {
-	char *nodes = status_text_list(field(loss, "nodes"), ", ");
+	char *nodes = floors_text_nodes(status, field(loss, "nodes"));
 
 	if (field_count(loss, "databases") > 0)
 		databases_print(t, loss);
@@ -211,12 +212,12 @@ static void loss_print(const struct tool *t, json *loss)
 	(void)fflush(stdout);
 }
 
-static int loss_confirm(struct tool *t, json *loss)
+static int loss_confirm(struct tool *t, json *status, json *loss)
 {
 	int code;
 
 	if (!t->is_json)
-		loss_print(t, loss);
+		loss_print(t, status, loss);
 	code = tool_confirm(t);
 	if (t->option[TOOL_OPTION_yes] == NULL) /* the admin's answer took time */
 		t->deadline_ms = monotonic_ms() + t->timeout_ms;
@@ -317,7 +318,7 @@ int command_accept_loss(struct tool *t)
 	r.agreed = loss_of(t, status);
 	code = loss_check(t, status, r.agreed);
 	if (code == TOOL_EXIT_OK)
-		code = loss_confirm(t, r.agreed);
+		code = loss_confirm(t, status, r.agreed);
 	if (code == TOOL_EXIT_OK)
 		code = request_run(t, &r);
 	if (code == TOOL_EXIT_OK)

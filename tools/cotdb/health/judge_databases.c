@@ -8,6 +8,7 @@
 #include <time.h>
 #include "daemon/common/space.h"
 #include "tools/common/text_list.h"
+#include "floors_text.h"
 #include "tools/cotdb/output/status_text.h"
 
 static bool database_is_lost(json *database)
@@ -117,7 +118,8 @@ static void floors_judge(struct judge *j, const struct node *n)
 	}
 	FOR_EACH_IN (node, field(n->status, "floors.skipped"))
 		problem_addf(j, PROBLEM_LOSS_ACCEPTED, loss_instance(may_skipped_join),
-			     "the cluster was started without %s", json_object_get_string(node));
+			     "the cluster was started without %s%s", json_object_get_string(node),
+			     floors_text_remark(n->status, node));
 }
 
 static void database_judge(struct judge *j, const struct node *n, json *database)

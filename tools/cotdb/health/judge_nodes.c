@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 #include "lib/protocol.h"
+#include "floors_text.h"
 #include "tools/cotdb/output/status_text.h"
 
 /* The node may only be slow, which is no reason to have it fenced */
@@ -126,7 +127,7 @@ static void start_judge(struct judge *j, json *status, struct instance *one)
 		    "the cluster no longer has these nodes; to continue without their data";
 		awaited.command = "cotdb accept-loss";
 	}
-	char *nodes = status_text_list(field(status, "floors.awaited"), ", ");
+	char *nodes = floors_text_nodes(status, field(status, "floors.awaited"));
 	problem_addf(j, PROBLEM_DATA_AWAITED, awaited, "missing: %s", nodes);
 	free(nodes);
 }

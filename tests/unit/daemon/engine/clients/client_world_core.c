@@ -342,8 +342,11 @@ void core_begin(struct core *c)
 
 struct node_set core_nodes_listed(const struct core *c, const struct node_set *nodes)
 {
+	struct node_set listed = *nodes;
+
 	(void)c;
-	return *nodes;
+	node_set_put(&listed, pnn_of(3), false);
+	return listed;
 }
 
 const struct core_floor *core_floor(const struct core *c, size_t i)
