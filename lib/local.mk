@@ -61,6 +61,7 @@ libstatus_a_SOURCES = \
 libsmbd_a_SOURCES = \
 	lib/smbd/build.c lib/smbd/build.h \
 	lib/smbd/claim.c lib/smbd/claim.h \
+	lib/smbd/crash.c lib/smbd/crash.h \
 	lib/smbd/keeper_file.c lib/smbd/keeper_file.h \
 	lib/smbd/listen.c lib/smbd/listen.h \
 	lib/smbd/probe.c lib/smbd/probe.def lib/smbd/probe.h \

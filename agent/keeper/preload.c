@@ -83,6 +83,7 @@ __attribute__((constructor)) static void preload(void)
 		modules_load(modules_directory());
 		/* The NSS module has to speak the protocol of the winbindd that runs */
 		(void)dlopen("libnss_winbind.so.2", RTLD_NOW);
+		preload_crashes_watch();
 		environment_restore();
 	}
 	(void)dlerror();

@@ -6,5 +6,10 @@
 #define PRELOAD_PATH PKGLIBDIR "/cotdb-preload.so"
 /* Environment variable with the VFS modules that smb.conf names, each between spaces */
 #define PRELOAD_MODULES "COTDB_SMBD_MODULES"
+/* ... and with the daemon's socket, for smbd alone */
+#define PRELOAD_SOCKET "COTDB_SMBD_SOCKET"
+
+/* preload_crash.c: if this is smbd, it reports the crashes of its children from now on */
+void preload_crashes_watch(void);
 
 #endif

@@ -40,6 +40,7 @@
 #include <unistd.h>
 #include "daemon/common/socket_path.h"
 #include "lib/smbd/build.h"
+#include "lib/smbd/crash.h"
 #include "lib/smbd/process.h"
 #include "lib/smbd/version.h"
 #include "lib/compat.h"
@@ -163,6 +164,8 @@ static void daemon_exec(const struct keeper *k, int which, char *const *argv)
 {
 	if (which == KEEPER_SMBD)
 		(void)smbd_version_prepare(k->o->socket, k->o->version);
+	if (which == KEEPER_SMBD && k->o->socket != NULL)
+		(void)setenv(PRELOAD_SOCKET, k->o->socket, 1);
 	if (which != KEEPER_DCERPCD)
 		preload_request(k->o->modules);
 	exec_program(k->alive[0], k->err, argv);
@@ -267,6 +270,7 @@ static void end_begin(struct keeper *k, uint64_t grace_ms, const char *words)
 
 static void daemon_ended(struct keeper *k, int which, int status)
 {
+	const pid_t pid = k->pid[which];
 	char words[128];
 
 	k->pid[which] = 0;
@@ -279,6 +283,10 @@ static void daemon_ended(struct keeper *k, int which, int status)
 		(void)snprintf(words, sizeof(words), "%s exited with code %d",
 			       keeper_daemon_names[which], WEXITSTATUS(status));
 	end_begin(k, GRACE_FAILED_MS, words);
+	/* The main process also exits with an error if it cannot start, or has lost the engine */
+	if (which == KEEPER_SMBD && WIFSIGNALED(status) && smbd_has_crashed(status) &&
+	    k->restart_until_ms == 0 && k->o->socket != NULL)
+		smbd_crash_report(k->o->socket, pid, status, pid);
 }
 
 static void teller_ended(struct keeper *k, int status)
@@ -399,14 +407,15 @@ static void link_restore(const struct keeper *k)
 	if (k->link_target[0] != '\0' && lstat(k->o->socket, &st) != 0 &&
 	    socket_path_link(k->o->socket, k->link_target) == 0)
 		keeper_log("the link to cotdb's socket was removed; created it again | link=%s",
-		       k->o->socket);
+			   k->o->socket);
 }
 
 /* Without the run file the agent would report smbd as stopped, and could neither stop nor start it */
 static void files_restore(struct keeper *k)
 {
 	if (keeper_file_restore(&k->run_fd, k->o->run_dir, k->o->name) > 0)
-		keeper_log("the run file of smbd was removed or replaced; created it again | resource=%s",
+		keeper_log(
+		    "the run file of smbd was removed or replaced; created it again | resource=%s",
 		    k->o->name);
 	if (k->version_fd >= 0 && k->end_since_ms == 0)
 		(void)run_file_restore(&k->version_fd, k->version_path, false);

@@ -217,6 +217,11 @@ void journal_add(const struct event *e, const char *format, ...)
 		slot_write(to);
 }
 
+void journal_add_unlisted(enum event_kind kind)
+{
+	journal.count[kind]++;
+}
+
 const struct journal_entry *journal_at(size_t i)
 {
 	return i < journal.n ? &journal.ring[(journal.first + i) % JOURNAL_EVENTS] : NULL;

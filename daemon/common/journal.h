@@ -47,6 +47,8 @@ void journal_restore(void);
 /* Borrows *e until return. The sentence is for an admin, and never has the key or the value of a record. */
 void journal_add(const struct event *e, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* Counts an event without an entry. The file gets that count with the next entry of its kind. */
+void journal_add_unlisted(enum event_kind kind);
 /* Entry number i, oldest first; NULL after the last. Lent until the next journal_add(). */
 const struct journal_entry *journal_at(size_t i);
 /* The number of events of that kind so far, including forgotten ones */

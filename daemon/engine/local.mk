@@ -71,6 +71,7 @@ libclients_a_SOURCES = \
 	daemon/engine/addresses/tickle_packet.c daemon/engine/addresses/tickle_packet.h \
 	daemon/engine/clients/answer.c daemon/engine/clients/answer.def daemon/engine/clients/answer.h \
 	daemon/engine/clients/client.c daemon/engine/clients/client.h \
+	daemon/engine/clients/client_crash.c \
 	daemon/engine/clients/client_files.c \
 	daemon/engine/clients/client_private.h \
 	daemon/engine/clients/client_queue.c daemon/engine/clients/client_queue.h \

@@ -271,6 +271,13 @@ void client_waits_second(struct clients *s, uint64_t now_ms);
 /* Calls that were kept before the first view */
 size_t client_waits_held(const struct clients *s);
 
+/* ---- client_crash.c ---- */
+
+/* Takes a message to SMBD_CRASH_SRVID */
+void client_crash_take(struct client *cl, struct slice data);
+/* How many processes of the smbd with that main process have crashed within the last hour */
+uint64_t client_crashes_recent(pid_t main_pid);
+
 /* ---- client_files.c ---- */
 
 /* Each second: if the file of a volatile database has been removed, kills the clients and stops the engine */

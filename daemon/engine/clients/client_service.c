@@ -19,6 +19,7 @@
 #include "daemon/engine/controls/control_forward.h"
 #include "lib/compat.h"
 #include "lib/payload.h"
+#include "lib/smbd/crash.h"
 
 /* Answers that wait for the end of an event; a flood of questions is not answered */
 #define ANSWERS_MAX (64U << 10)
@@ -109,6 +110,10 @@ static bool service_for_absent(struct clients *s, uint32_t pnn, uint64_t srvid, 
 
 bool clients_service_in_place(struct client *cl, uint32_t pnn, uint64_t srvid, struct slice data)
 {
+	if (srvid == SMBD_CRASH_SRVID) {
+		client_crash_take(cl, data);
+		return true;
+	}
 	return srvid == CTDB_SRVID_TAKEOVER_RUN ? client_takeover_begin(cl, data)
 						: service_for_absent(cl->owner, pnn, srvid, data);
 }

@@ -82,7 +82,8 @@
  *                     | "smbd" | "winbindd" (the main process), "pid": 122, "age_ms": 5000,
  *                     "is_suspended": false (by a signal), "is_restarted": false (after a failure) }, ... ],
  *    "samba": { "version": "4.22.4" (null: ocf:cotdb:smbd has not started it), "connections": 2 (of SMB clients),
- *               "databases": [ "locking.tdb", ... ] (that smbd's main process has attached) },
+ *               "databases": [ "locking.tdb", ... ] (that smbd's main process has attached),
+ *               "recent_crashes": 0 (of that process's children, within the last hour) },
  *    "waiting": { "calls": 0, "waited_ms": 0 (of the oldest), "kept": 0 (clients whose calls wait for
  *                 the first view), "limit_ms": 0 (calls have no time limit),
  *                 "processes": 0 (that wait by themselves, inside libtdb),

@@ -144,6 +144,7 @@ json *status_samba_json(struct clients *s)
 {
 	json *to = json_object_new_object();
 	uint64_t connections = 0, first_ms = monotonic_ms();
+	const pid_t smbd = samba_find(s, "smbd");
 
 	for (size_t i = 0; i < s->slots; i++) {
 		const struct client *cl = client_at(s, i);
@@ -160,6 +161,7 @@ json *status_samba_json(struct clients *s)
 	add_number(to, "connections", connections);
 	add_number(to, "oldest_connection_ms",
 		   connections > 0 ? ms_since(monotonic_ms(), first_ms) : 0);
-	json_object_object_add(to, "databases", attached_json(s, samba_find(s, "smbd")));
+	json_object_object_add(to, "databases", attached_json(s, smbd));
+	add_number(to, "recent_crashes", client_crashes_recent(smbd));
 	return to;
 }

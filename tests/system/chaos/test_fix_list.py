@@ -25,6 +25,7 @@ ELSEWHERE = {
     "samba/test_cures.py": ("smbcontrol smbd reload-config",),
     "samba/test_clocks.py": ("health/clocks-differ",),
     "samba/test_dns_name.py": ("health/dns-name",),
+    "samba/test_crashes.py": ("health/smbd-crashed",),
     "samba/test_idmap.py": ("health/idmap-missing",),
     "samba/test_mount_list.py": ("umount --lazy",),
     "samba/test_rename.py": ("health/sid-changed", "net setlocalsid"),

@@ -3,7 +3,10 @@
 #include "config.h"
 #include "judge.h"
 
+#include <inttypes.h>
+
 #define SLOW_RECOVERY_MS 60000U
+#define REPEATED_CRASHES 3U
 
 static void restart_judge(struct judge *j, const struct node *n, struct instance one)
 {
@@ -22,7 +25,11 @@ static void restart_judge(struct judge *j, const struct node *n, struct instance
 static void processes_judge(struct judge *j, const struct node *n)
 {
 	uint64_t window_ms = field_number(n->status, "timeouts_ms.restart_window", 0);
+	uint64_t crashes = field_number(n->status, "samba.recent_crashes", 0);
 
+	if (crashes >= REPEATED_CRASHES)
+		problem_addf(j, PROBLEM_SMBD_CRASHED, (struct instance){ .node = n->name },
+			     "%" PRIu64 " within the last hour", crashes);
 	FOR_EACH_IN (process, field(n->status, "processes")) {
 		const char *program = field_text(process, "program", "?");
 		struct instance one = { .node = n->name,
