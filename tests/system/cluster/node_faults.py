@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""node_faults.py: faults on a node that concern few of its users, or none. c is a harness.Cluster, and k a node's number.
+"""node_faults.py: faults that concern few of a node's users. c is a harness.Cluster, and k a node's number.
 
 A sandbox's cotdb logs to a file. For a stalled syslog to reach it, start the sandbox with `--param log_file=`.
 Samba sends its errors there too, and waits, unless smb.conf has `logging = file`."""
@@ -61,9 +61,9 @@ def syslog_resume(c, k):
 
 
 def smbd_child_crash(c, k, pid=None, signal="SEGV"):
-    """Crashes a child of smbd, waits until smbd has collected it, and returns its pid. Without a pid it is the child of a
-    connection that is made for this, so that no client notices. Three within an hour make health warn of smbd-crashed,
-    until smbd is restarted."""
+    """Crashes a child of smbd, waits until smbd has collected it, and returns its pid. Without a pid it is the child of
+    a connection that is made for this, so that no client notices. Three within an hour make health warn of
+    smbd-crashed, until smbd is restarted."""
     return int(c.sh(k, python(f"""
 import os, signal, socket, subprocess, time
 pid, deadline = {pid}, time.monotonic() + 50

@@ -159,7 +159,7 @@ def test_name_services(cluster):
     """glibc asks nscd first for each host, user and group. This one never answers, and notes who has asked."""
     c = cluster(2, "--token", "3000", *OPTIONS)
     with c.start(2, "mkdir -p /run/nscd && " + python("""
-import select, socket, struct, sys
+import contextlib, select, socket, struct, sys
 s, held = socket.socket(socket.AF_UNIX), []
 s.bind("/run/nscd/socket")
 s.listen(100)
@@ -167,10 +167,9 @@ print("listening", flush=True)
 while sys.stdin not in select.select([s, sys.stdin], [], [])[0]:
     held.append(s.accept()[0])
     pid = struct.unpack("3i", held[-1].getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED, 12))[0]
-    try:
+    with contextlib.suppress(OSError):
         print(open(f"/proc/{pid}/comm").read(), end="", flush=True)
-    except OSError:
-        pass""")) as nscd:
+""")) as nscd:
         assert nscd.stdout.readline() == "listening\n"
         assert c.run(2, "timeout 2 getent ahosts localhost").returncode == 124
         daemon_restart(c)
