@@ -158,14 +158,15 @@ static void crm_apart(struct line *l, const struct layout_object *o)
 	}
 }
 
+/* A command to type passes through a shell, which must not see the parentheses */
 static void crm_stop_order(struct line *l, const struct layout_object *o)
 {
 	if (o->n_members > 1)
-		put(l, "(");
+		put(l, "%s", l->is_alone ? "'('" : "(");
 	for (size_t i = 0; i < o->n_members; i++)
 		word(l, "%s:stop", o->members[i]);
 	if (o->n_members > 1)
-		put(l, ")");
+		put(l, "%s", l->is_alone ? "')'" : ")");
 	word(l, "%s:stop", o->base);
 	put(l, "symmetrical=false");
 }
