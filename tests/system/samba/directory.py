@@ -32,7 +32,8 @@ samba-tool domain provision -s /dev/null --targetdir="$0/dc" --realm={REALM} --d
 	--host-name=dc --host-ip={ADDRESS} --adminpass={PASSWORD} --option='interfaces={ADDRESS}/24' \\
 	--option='bind interfaces only=yes' --option='vfs objects=dfs_samba4 acl_xattr xattr_tdb' || exit
 sed -i '/dns forwarder/d' "$0/dc/etc/smb.conf"
-exec samba -i -M single -s "$0/dc/etc/smb.conf"
+# A single process would wait for its own name server if it had a second controller to replicate with
+exec samba -i -M single -s "$0/dc/etc/smb.conf" --option='server services=-drepl -kcc'
 """
 MEMBER_CONF = f"""
 [global]

@@ -25,8 +25,11 @@ samba-tool domain join {REALM} DC -s /dev/null --targetdir="$0/dc2" --server=dc.
     --option='interfaces={SECOND}/24' --option='bind interfaces only=yes' \\
     --option='vfs objects=dfs_samba4 acl_xattr xattr_tdb' || exit
 sed -i '/dns forwarder/d' "$0/dc2/etc/smb.conf"
-exec samba -i -M single -s "$0/dc2/etc/smb.conf"
+exec samba -i -M single -s "$0/dc2/etc/smb.conf" --option='server services=-dnsupdate -drepl -kcc'
 """
+# By these a member finds controllers (ads_dns_query_dcs() and its siblings)
+SERVICES = [(f"_{service}._tcp.{site}dc", port) for service, port in (("ldap", 389), ("kerberos", 88))
+            for site in ("", "Default-First-Site-Name._sites.")]
 
 
 def gather_addresses(c, k):
@@ -78,14 +81,15 @@ def test_connected_users_get_the_delay():
 def two_controllers():
     def answers():
         assert second.poll() is None, base.read(c.directory + "/out2")
-        return SECOND + ":445 " in c.client("ss", "-Htln").stdout and all(
-            "dc2." in c.client("samba-tool", "dns", "query", server, REALM, "_ldap._tcp.dc._msdcs", "SRV", "-s", c.conf,
-                               "-U", f"{DOMAIN}/{ADMINISTRATOR}").stdout + c.client(
-                "samba-tool", "dns", "query", server, "_msdcs." + REALM, "_ldap._tcp.dc", "SRV", "-s", c.conf,
-                "-U", f"{DOMAIN}/{ADMINISTRATOR}").stdout for server in (ADDRESS, SECOND))
+        listening = c.client("ss", "-Htln").stdout
+        return all(f"{SECOND}:{port} " in listening for port in (53, 88, 389, 445))
 
     with Directory(2, "--token", "3000") as c:
         c.join()
+        for name, port in SERVICES:     # the second controller's own update has too short a timeout for a busy machine
+            c.sandbox("client", "samba-tool", "dns", "add", ADDRESS, "_msdcs." + REALM, name, "SRV",
+                      f"dc2.{REALM} {port} 0 100", "-s", c.conf, "--use-kerberos=off",
+                      "-U", f"{DOMAIN}/{ADMINISTRATOR}")
         device = c.client("ip", "-o", "address", "show", "to", ADDRESS).stdout.split()[1]
         c.sandbox("client", "ip", "address", "add", SECOND + "/24", "dev", device)
         with open(c.directory + "/out2", "w") as out:
@@ -94,7 +98,7 @@ def two_controllers():
                  "--kill-child", "--mount-proc", "sh", "-c", SECOND_RUN, c.directory],
                 stdin=subprocess.DEVNULL, stdout=out, stderr=out, env={**os.environ, "TMPDIR": "/tmp"})
         try:
-            c.wait("both controllers know the second one", answers, 400, 5)
+            c.wait("the second controller answers", answers, 400, 5)
             for k in c.nodes:
                 c.write(k, "/etc/resolv.conf", f"nameserver {ADDRESS}\nnameserver {SECOND}\n")
                 c.sh(k, "net cache flush")
@@ -115,6 +119,7 @@ def test_the_second_controller_takes_over(two_controllers):
     before = places(c)
     victim, = before[0]
     first, = controller()
+    c.sh(1, "chmod 777 /clusterfs/" + smbd.SHARE)
     with Crowd(c, smbd.ADDRESSES[0], login=f"{DOMAIN}/{ADMINISTRATOR}") as crowd:
         assert crowd.clients
         for rule in SILENCE:
