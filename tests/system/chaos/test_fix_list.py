@@ -22,7 +22,6 @@ ELSEWHERE = {
     "samba/long-packages": ("check/smbd-version",),
     "samba/test_accounts.py": ("health/accounts-differ", "health/account-missing"),
     "samba/test_admission.py": ("health/connect-failed", "health/domain-unusable", "net ads join"),
-    "samba/test_cures.py": ("smbcontrol smbd reload-config",),
     "samba/test_clocks.py": ("health/clocks-differ",),
     "samba/test_dns_name.py": ("health/dns-name",),
     "samba/test_crashes.py": ("health/smbd-crashed",),
