@@ -18,6 +18,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -25,13 +26,15 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <tdb.h>
 #include <unistd.h>
 #include "daemon/common/child.h"
 #include "holder.h"
 #include "daemon/common/log.h"
 
-#define RETIRE_FILES_MAX 4096U
+#define RETIRE_FILES_MAX   4096U
+#define ACTIVE_LOCK_OFFSET 4
 
 struct retire_job {
 	char *path;
@@ -45,20 +48,29 @@ struct retire {
 	pid_t killer; /* the process that kills holders, 0: none */
 };
 
-int retire_file(const char *path)
+/*
+ * tdb_open() resets all mutexes if it gets the file's ACTIVE lock for writing. A child of smbd does not hold that lock
+ * (tdb_reopen_all()), so once its parent is gone, its chain lock would not be waited for. This takes the lock in its place,
+ * for an open file description, which conflicts with this process's own tdb_open() too. A file on a disk may have mutexes
+ * that were locked before the boot, and needs the reset.
+ */
+static int mutexes_keep(int fd)
 {
-	struct holder_layout layout;
-	struct tdb_context *tdb;
-	int rc = holder_layout_read(path, &layout);
+	struct flock lock = { .l_type = F_RDLCK, .l_start = ACTIVE_LOCK_OFFSET, .l_len = 1 };
+	struct statfs fs;
 
-	if (rc == -ENOENT)
-		return 0;
-	if (rc == -ENODATA) /* its creation was interrupted: it was reported to no client yet */
-		return unlink(path) == 0 || errno == ENOENT ? 0 : -errno;
-	if (rc != 0)
-		return rc;
+	if (fstatfs(fd, &fs) != 0)
+		return -errno;
+	return fs.f_type != TMPFS_MAGIC || fcntl(fd, F_OFD_SETLKW, &lock) == 0 ? 0 : -errno;
+}
+
+static int database_wipe(const char *path, int tdb_flags)
+{
+	struct tdb_context *tdb;
+	int rc = 0;
+
 	errno = 0;
-	tdb = tdb_open(path, 0, layout.tdb_flags, O_RDWR | O_CLOEXEC, 0);
+	tdb = tdb_open(path, 0, tdb_flags, O_RDWR | O_CLOEXEC, 0);
 	if (tdb == NULL)
 		return errno == ENOENT ? 0 : errno != 0 ? -errno : -EIO;
 	if (tdb_lockall(tdb) != 0) {
@@ -73,6 +85,25 @@ int retire_file(const char *path)
 	 * even the end of this process does not wake the processes that wait for it */
 	(void)tdb_unlockall(tdb);
 	tdb_close(tdb);
+	return rc;
+}
+
+int retire_file(const char *path)
+{
+	struct holder_layout layout;
+	int fd, rc = holder_layout_read(path, &layout);
+
+	if (rc == -ENOENT)
+		return 0;
+	if (rc == -ENODATA) /* its creation was interrupted: it was reported to no client yet */
+		return unlink(path) == 0 || errno == ENOENT ? 0 : -errno;
+	if (rc != 0)
+		return rc;
+	if ((fd = open(path, O_RDONLY | O_CLOEXEC)) < 0)
+		return errno == ENOENT ? 0 : -errno;
+	if ((rc = mutexes_keep(fd)) == 0)
+		rc = database_wipe(path, layout.tdb_flags);
+	(void)close(fd);
 	return rc;
 }
 

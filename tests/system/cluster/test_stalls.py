@@ -214,19 +214,19 @@ def test_silent_directory(cluster, directory):
 
 @pytest.mark.long
 def test_free_list(cluster):
-    """A client stops while it adds a record, and so holds the locks of a chain and of the free list"""
+    """A client stops while it adds a record, and so holds the locks of a chain and of the free list. Like a child of
+    smbd, it has none of the file's other locks."""
     c = cluster(2, "--token", "3000", *OPTIONS)
     c.expect_moves(1, 2)
     c.writekey(1, "moves.tdb", "new", "value")
     pid = c.daemon(2)["engine_pid"]
     with c.start(2, "exec " + python("""
-import ctypes, fcntl, mmap, os, socket, sys
+import ctypes, mmap, os, socket, sys
 engine = socket.socket(socket.AF_UNIX)
 engine.connect("/run/ctdb/ctdbd.socket")
 MUTEX_BYTES = 40                    # on x86-64
 FREE_LIST = 168 + MUTEX_BYTES + 8   # behind the header and the lock of all records; the chains follow
 fd = os.open("/run/cotdb/volatile/moves.tdb.1", os.O_RDWR)
-fcntl.lockf(fd, fcntl.LOCK_SH, 1, 4)        # as tdb_open() does, or the next one resets the mutexes
 file = mmap.mmap(fd, 4096)
 for at in FREE_LIST + MUTEX_BYTES, FREE_LIST:
     assert ctypes.CDLL(None).pthread_mutex_lock(ctypes.byref(ctypes.c_char.from_buffer(file, at))) == 0
