@@ -241,8 +241,8 @@ struct layout_object *layout_order(struct layout_plan *plan, const char *id, con
 struct layout_object *layout_colocation(struct layout_plan *plan, const char *id,
 					const char *resource, const char *with);
 /* An optional order that applies only to stops */
-struct layout_object *layout_stop_order(struct layout_plan *plan, const char *id, const char *first,
-					const char *then);
+struct layout_object *layout_stop_order(struct layout_plan *plan, const char *id,
+					const char *earlier, const char *later);
 /* The address leaves a node without a link. It runs only on nodes where that primitive of smbd serves. It prefers
  * them. */
 struct layout_object *layout_link_rule(struct layout_plan *plan, const char *id,

@@ -153,10 +153,10 @@ struct layout_object *layout_order(struct layout_plan *plan, const char *id, con
 	return o;
 }
 
-struct layout_object *layout_stop_order(struct layout_plan *plan, const char *id, const char *first,
-					const char *then)
+struct layout_object *layout_stop_order(struct layout_plan *plan, const char *id,
+					const char *earlier, const char *later)
 {
-	struct layout_object *o = layout_order(plan, id, "Optional", then, first);
+	struct layout_object *o = layout_order(plan, id, "Optional", later, earlier);
 
 	o->is_for_stops = true;
 	return o;
