@@ -79,7 +79,7 @@ char *peers_run(const char *node, const char *command, const char *input)
 	    .output;
 }
 
-static json *command_ask(const char *node, const char *command)
+json *peers_ask(const char *node, const char *command)
 {
 	char *output = peers_run(node, command, "");
 	const char *begin = output != NULL ? strchr(output, '{') : NULL;
@@ -96,13 +96,13 @@ static json *peer_ask(const struct setup *s, const char *node, const char *optio
 	char *local = request_for_peer(s, cluster_node_is_ready(cib_node_named(s->cib, node)));
 	char *command = text_format("%s %s --json", local, option),
 	     *at = strstr(command, take_over);
-	json *answer = command_ask(node, command);
+	json *answer = peers_ask(node, command);
 
 	/* Release 0.5 does not take that option with --local */
 	if (at != NULL && field_number(answer, "error.code", 0) == TOOL_EXIT_USAGE) {
 		json_object_put(answer);
 		memset(at, ' ', strlen(take_over));
-		answer = command_ask(node, command);
+		answer = peers_ask(node, command);
 	}
 	free(command);
 	free(local);

@@ -262,6 +262,8 @@ void peers_check(struct setup *s);
 int peers_change(struct setup *s);
 /* What a shell command prints on that node, through root's ssh; may be NULL. The caller frees the result. */
 char *peers_run(const char *node, const char *command, const char *input);
+/* The same for a command that prints JSON */
+json *peers_ask(const char *node, const char *command);
 /* What has to be the same on all nodes; the caller's to free() */
 char *peers_view(const struct setup *s);
 /* Lets the other nodes know whether this one is prepared */
@@ -372,6 +374,8 @@ int undo_resources(struct setup *s);
 
 /* undo_server.c: gives a server that was taken over the cluster's users and shares */
 void undo_server_plan(struct setup *s);
+/* After peers_check(): adds to the plan which nodes cannot be asked whether they have the newest databases */
+void undo_server_warn(struct setup *s);
 /* Before the resources are deleted: notes for each node whether it has the newest databases */
 int undo_server_begin(struct setup *s);
 /* After that; it also restores the smb.conf of a node that was no server */

@@ -139,6 +139,7 @@ void undo_plan(struct setup *s)
 			texts_add(&s->servers, "%s", node->name);
 	}
 	peers_check(s);
+	undo_server_warn(s);
 }
 
 /* Deletes the objects in one transaction. An id is a name of XML, so it has no quote. */

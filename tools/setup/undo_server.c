@@ -11,7 +11,8 @@
  *   OUTDATED     it may not. So does a node that has replicas, but no attribute. It is not restored.
  *
  * Two nodes may have one database, on the shared disk. The node on which --undo runs writes that, and gives the others
- * SHARED and the hashes of those paths before their directory. They leave these alone, since the server may have gone on by the time they are restored.
+ * SHARED and the hashes of those paths before their directory. They leave these alone, since the server may have gone on
+ * by the time they are restored.
  */
 #include "config.h"
 #include "undo.h"
@@ -134,23 +135,50 @@ static char *peer_attribute(const struct setup *s)
 	return attribute;
 }
 
-enum replicas { REPLICAS_IDLE, REPLICAS_BEHIND, REPLICAS_NEWEST };
+enum replicas { REPLICAS_IDLE, REPLICAS_DOUBTFUL, REPLICAS_NEWEST };
 
-/* Without this node's daemon, only Pacemaker can say where cotdb runs */
+static enum replicas replicas_by_status(json *status)
+{
+	return has_newest_replicas(status) ? REPLICAS_NEWEST : REPLICAS_DOUBTFUL;
+}
+
+static bool is_started_elsewhere(const struct setup *s, const char *name)
+{
+	const struct cib_node *node = cib_node_named(s->cib, name);
+
+	return s->owned.cotdb != NULL && strcmp(name, s->node) != 0 &&
+	       cib_node_presence(node) == CIB_NODE_ONLINE &&
+	       cib_history(node, s->owned.cotdb).is_started;
+}
+
+/* Without this node's daemon, Pacemaker says where cotdb runs, and only ssh can ask what it has there */
 static enum replicas replicas_of(const struct setup *s, const struct picture *picture,
 				 const char *name)
 {
-	const struct cib_node *node = cib_node_named(s->cib, name);
+	enum replicas replicas;
+	json *status;
 
 	FOR_EACH_NODE (n, picture)
 		if (n->status != NULL && text_is(n->name, name) &&
 		    field_bool(n->status, "is_active", false))
-			return has_newest_replicas(n->status) ? REPLICAS_NEWEST : REPLICAS_BEHIND;
-	return picture->own == NULL && s->owned.cotdb != NULL && strcmp(name, s->node) != 0 &&
-		       cib_node_presence(node) == CIB_NODE_ONLINE &&
-		       cib_history(node, s->owned.cotdb).is_started
-		   ? REPLICAS_NEWEST
-		   : REPLICAS_IDLE;
+			return replicas_by_status(n->status);
+	if (picture->own != NULL || !is_started_elsewhere(s, name))
+		return REPLICAS_IDLE;
+	status = texts_have(&s->reached, name) ? peers_ask(name, "cotdb status --json") : NULL;
+	replicas = replicas_by_status(status);
+	json_object_put(status);
+	return replicas;
+}
+
+void undo_server_warn(struct setup *s)
+{
+	for (size_t i = 0; s->stage == SETUP_DONE && !s->is_cotdb_active && i < s->by_hand.n; i++)
+		if (is_started_elsewhere(s, s->by_hand.text[i]))
+			texts_add(&s->plan,
+				  "%s: if it was the old server, it keeps the cluster's smb.conf, "
+				  "because this node cannot ask whether it has the latest users. "
+				  "To avoid that, run this command there instead",
+				  s->by_hand.text[i]);
 }
 
 /* If cotdb is active nowhere, an interrupted --undo may have stopped it, and its attributes stay */

@@ -22,17 +22,17 @@ path = /var/tmp
 USERS = "anna", "bert", "carl", "dora"
 
 
-def old_server(c, k=1):
-    write(c, CONF, k=k)
+def old_server(c, k=1, conf=CONF):
+    write(c, conf, k=k)
     c.sh(k, "mkdir -p /var/lib/samba/own")
     password_set(c, *USERS[:3], k=k)
 
 
-def taken_over(cluster):
+def taken_over(cluster, conf=CONF):
     c = begin(cluster, 2)
     for k in 1, 2:
         c.sh(k, f"for user in {' '.join(USERS)}; do useradd -M $user; done")
-    old_server(c)
+    old_server(c, conf=conf)
     prepare_by_hand(c, TAKE_OVER)
     answer(c, 1, TAKE_OVER + " --yes")
     return c
@@ -115,6 +115,39 @@ def test_an_old_server_that_waits_for_a_database(cluster):
 
 @pytest.mark.long
 @pytest.mark.seconds(600)
+@pytest.mark.parametrize("case", ["behind", "newest", "no-ssh"])
+def test_from_a_node_without_cotdb(cluster, case):
+    c = taken_over(cluster)
+    if case == "behind":
+        c.standby(1, at=2, wait=True)
+    c.sh(2, "smbpasswd -x anna")
+    c.standby(2, wait=True)
+    if case == "behind":
+        c.online(1)
+        c.wait("node1 is active without the newest users",
+               lambda: "database-lost" in health_problems(c, 1) and c.run(1, "cotdb status").returncode == 0, 120, 1)
+    if case != "no-ssh":
+        ssh_allow(c)
+    done = answer(c, 2, "cotdb setup --undo --yes", 1 if case == "behind" else 0)
+    assert ("run this command there instead" in str(done["plan"])) == (case == "no-ssh")
+    if case == "newest":
+        assert c.sh(1, "pdbedit -L | cut -d: -f1 | sort").split() == ["bert", "carl"]
+    else:
+        assert "may lack the latest users" in answer(c, 1, "cotdb setup --local --undo --yes", 1)["problems"][0]
+        assert "include = registry" in c.sh(1, "cat /etc/samba/smb.conf")
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
+def test_usershares_that_the_admin_has_turned_off(cluster):
+    c = taken_over(cluster, CONF.replace("[office]", "usershare max shares = 5\n[office]"))
+    c.sh(1, "net conf setparm global 'usershare max shares' 0")
+    assert "usershares stay off" in str(undo(c)["plan"])
+    assert c.sh(1, "testparm -s --parameter-name 'usershare max shares' 2>/dev/null").strip() == "0"
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
 def test_going_back_without_the_clusters_data(cluster):
     c = taken_over(cluster)
     c.sh(1, "smbpasswd -x anna; printf '[a]\\ncopy = none\\n' >>/etc/samba/smb.conf.before-cotdb")
@@ -168,8 +201,8 @@ def test_a_pair_is_one_old_server(cluster, has_ssh):
 
 @pytest.mark.long
 @pytest.mark.seconds(600)
-@pytest.mark.parametrize("servers", [(1,), (1, 2)])
-def test_users_on_the_shared_disk(cluster, servers):
+@pytest.mark.parametrize("private_dirs", [("one",), ("one", "one"), ("one", "two")], ids="-".join)
+def test_users_on_the_shared_disk(cluster, private_dirs):
     c = begin(cluster, 2, is_cloned=False)
 
     def mount_on(k):
@@ -184,10 +217,11 @@ def test_users_on_the_shared_disk(cluster, servers):
     mount_on(1)
     for k in 1, 2:
         c.sh(k, "useradd -M anna; useradd -M bert")
-    for k in servers:
-        write(c, CONF.replace("/var/lib/samba/own", "/clusterfs/private"), k=k)
-    c.sh(1, "mkdir /clusterfs/private")
+    for k, name in enumerate(private_dirs, 1):
+        write(c, CONF.replace("/var/lib/samba/own", "/clusterfs/" + name), k=k)
+    c.sh(1, "mkdir /clusterfs/one")
     password_set(c, "anna", "bert")
+    c.sh(1, "cp -a /clusterfs/one /clusterfs/two")
     prepare_by_hand(c, TAKE_OVER)
     answer(c, 1, f"{TAKE_OVER} --old-server {c.name(1)} --yes")
     c.sh(1, "smbpasswd -x anna")
@@ -196,11 +230,11 @@ def test_users_on_the_shared_disk(cluster, servers):
     refuses(c, "cotdb setup --undo", "not mounted there")
     answer(c, 2, "cotdb setup --undo --yes")
     top = "p_fs"
-    if len(servers) == 1:
+    if len(private_dirs) == 1:
         refuses(c, "cotdb setup --local --undo", "move the mount there")
     else:
         assert users(2) == ["bert"]
         c.sh(2, "smbpasswd -x bert")
     mount_on(1)
     answer(c, 1, "cotdb setup --local --undo --yes")
-    assert users(1) == (["bert"] if len(servers) == 1 else [])
+    assert users(1) == ([] if private_dirs == ("one", "one") else ["bert"])
