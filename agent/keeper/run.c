@@ -21,7 +21,8 @@
  * come with its stop, and finds all ended by then. crm_resource may wait for a cluster that is
  * busy, so a try that takes too long is ended and the next one begins: 52 seconds, then the next
  * monitor has to find out. The agent's node attribute is deleted at the same time, so that Pacemaker
- * moves the addresses before it begins a stop or start that may hang. What KILL does not end does not keep the keeper from telling.
+ * moves the addresses before it begins a stop or start that may hang. What KILL does not end does
+ * not keep the keeper from telling.
  */
 #include "config.h"
 #include "keeper.h"

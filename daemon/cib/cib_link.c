@@ -72,25 +72,20 @@ bool cib_lacks_link_rule(const struct cib *cib, const struct cib_primitive *p)
 
 /* ---- the node attribute of smbd's agent ---- */
 
-static bool is_value(const xmlNode *n, const char *name, const char *value)
-{
-	return attr_of(n, name) != NULL && strcmp(attr_of(n, name), value) == 0;
-}
-
 /* Whether the rule bans all nodes without that attribute */
 static bool asks_for_smbd(const xmlNode *rule, const struct cib_primitive *smbd)
 {
 	const xmlNode *first = child_of(rule, NULL);
 
 	if (first == NULL || cib_score(attr_of(rule, "score")) > cib_score("-INFINITY") ||
-	    (next_of(first->next, NULL) != NULL && !is_value(rule, "boolean-op", "or")))
+	    (next_of(first->next, NULL) != NULL && !attr_is(rule, "boolean-op", "or")))
 		return false;
 	FOR_EACH_CHILD (e, rule, "expression") {
 		const char *id = behind(attr_of(e, "attribute"), CIB_SMBD_ATTRIBUTE);
 
 		if (id != NULL && strcmp(id, smbd->id) == 0 &&
-		    (is_value(e, "operation", "not_defined") ||
-		     (is_value(e, "operation", "ne") && is_value(e, "value", "1"))))
+		    (attr_is(e, "operation", "not_defined") ||
+		     (attr_is(e, "operation", "ne") && attr_is(e, "value", "1"))))
 			return true;
 	}
 	return false;

@@ -39,4 +39,9 @@ static inline const xmlNode *cib_configuration(const struct cib *cib)
 /* The attribute's value, lent from the tree; NULL when absent */
 const char *attr_of(const xmlNode *n, const char *name);
 
+static inline bool attr_is(const xmlNode *n, const char *name, const char *value)
+{
+	return value != NULL && attr_of(n, name) != NULL && strcmp(attr_of(n, name), value) == 0;
+}
+
 #endif

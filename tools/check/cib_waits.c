@@ -21,14 +21,9 @@ struct waits {
 	bool is_by_setup;
 };
 
-static bool is_same(const char *a, const char *b)
-{
-	return a != NULL && b != NULL && strcmp(a, b) == 0;
-}
-
 static bool is_start(const xmlNode *n, const char *name)
 {
-	return attr_of(n, name) == NULL || is_same(attr_of(n, name), "start");
+	return attr_of(n, name) == NULL || attr_is(n, name, "start");
 }
 
 static bool is_marked(const struct waits *w, const struct cib_primitive *p)
@@ -45,7 +40,7 @@ static bool address_add(struct waits *w, const xmlNode *order, const char *id)
 	for (size_t i = 0; i < cib->n_primitives; i++) {
 		const struct cib_primitive *p = &cib->primitives[i];
 
-		if (!is_same(attr_of(p->xml, "id"), id))
+		if (!attr_is(p->xml, "id", id))
 			continue;
 		if (!cib_is_address(p) || p->clone_id != NULL || !w->is_with_smbd[i])
 			return false;
@@ -64,9 +59,9 @@ static bool address_add(struct waits *w, const xmlNode *order, const char *id)
 	return true;
 }
 
-static bool is_smbd(const struct waits *w, const char *id)
+static bool names_smbd(const struct waits *w, const xmlNode *n, const char *attribute)
 {
-	return is_same(id, w->smbd->clone_id) || is_same(id, w->smbd->id);
+	return attr_is(n, attribute, w->smbd->clone_id) || attr_is(n, attribute, w->smbd->id);
 }
 
 /* Whether the order does nothing but start service addresses after smbd */
@@ -75,13 +70,13 @@ static bool order_read(struct waits *w, const xmlNode *order)
 	const xmlNode *first = child_of(order, "resource_set"), *second, *smbd;
 
 	if (first == NULL)
-		return is_smbd(w, attr_of(order, "first")) && is_start(order, "first-action") &&
+		return names_smbd(w, order, "first") && is_start(order, "first-action") &&
 		       is_start(order, "then-action") &&
 		       address_add(w, order, attr_of(order, "then"));
 	second = next_of(first->next, "resource_set");
 	smbd = child_of(first, "resource_ref");
 	if (second == NULL || next_of(second->next, "resource_set") != NULL || smbd == NULL ||
-	    !is_smbd(w, attr_of(smbd, "id")) || next_of(smbd->next, "resource_ref") != NULL ||
+	    !names_smbd(w, smbd, "id") || next_of(smbd->next, "resource_ref") != NULL ||
 	    !is_start(first, "action") || !is_start(second, "action"))
 		return false;
 	FOR_EACH_CHILD (member, second, "resource_ref")
@@ -96,7 +91,7 @@ void check_start_orders(const struct check *c, const struct cib_primitive *smbd,
 	FOR_EACH_CHILD (n, child_of(cib_configuration(c->cib), "constraints"), "rsc_order") {
 		struct waits w = { c, smbd, is_with_smbd, .order = NULL };
 
-		w.is_by_setup = is_marked(&w, smbd) && is_same(attr_of(n, "kind"), "Optional") &&
+		w.is_by_setup = is_marked(&w, smbd) && attr_is(n, "kind", "Optional") &&
 				cib_is_true(attr_of(n, "symmetrical"), true);
 		if (attr_of(n, "id") != NULL && order_read(&w, n)) {
 			cib_findings_add(c->f, CIB_RULE_ADDRESS_WAITS, 0, "%s",

@@ -24,8 +24,8 @@ struct constraint {
 	char *options;	       /* all else that it says, without ids */
 	const char *attribute; /* of its rule; it may have the id of a resource in it */
 	struct texts resources;
-	const char
-	    *base; /* what the others start after, stop before, or are placed with; NULL: none */
+	/* What the others start after, stop before, or are placed with; NULL: none */
+	const char *base;
 	bool is_matched;
 };
 

@@ -77,6 +77,19 @@ static size_t addresses_list(const struct setup *s, struct layout_address *list,
 	return n;
 }
 
+/* The addresses keep their start order while smbd runs somewhere without the node attribute that the rules ask for */
+static bool needs_start_order(const struct setup *s)
+{
+	const struct cib_primitive *smbd = s->owned.smbd;
+
+	if (smbd == NULL || smbd->clone_id == NULL || cib_smbd_is_announced(s->cib, smbd))
+		return false;
+	for (size_t i = 0; i < s->cib->n_primitives; i++)
+		if (s->owned.is_own[i] && cib_has_ready_rule(s->cib, &s->cib->primitives[i], smbd))
+			return false;
+	return true;
+}
+
 /* An existing address is wanted as it is, with its mark */
 static void addresses_keep(struct layout_plan *plan, const struct layout_spec *spec)
 {
@@ -136,6 +149,7 @@ struct layout_plan wanted_objects(struct setup *s)
 		.n_anchors = mount != NULL ? layout_anchors_find(s->cib, mount, anchors) : 0,
 		.has_winbindd = s->realm != NULL,
 		.addresses = addresses,
+		.has_start_order = needs_start_order(s),
 		.voters = (const char *const *)s->voters.text,
 		.n_voters = s->voters.n,
 	};

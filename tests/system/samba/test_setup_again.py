@@ -270,6 +270,16 @@ def test_the_start_order_of_release_0_5_is_replaced(cluster):
 order o_ips Optional: c_smbd ( p_ip1 p_ip2 )
 END""", 200)
     c.delete("l_ip1_ready", "l_ip2_ready")
+
+    # The agent of release 0.1 sets no node attribute, so the rules would take the addresses from its node
+    c.sh(2, "crm_resource -r p_smbd --meta --set-parameter maintenance -v true; " + SETTLE, 200)
+    c.sh(2, "attrd_updater --name smbd-p_smbd --delete")
+    c.wait("the CIB has lost it", lambda: c.sh(1, "cibadmin --query --scope status").count('name="smbd-p_smbd"') == 1,
+           10, 0.5)
+    assert "constraint" not in str(answer(c, 1, "cotdb setup --dry-run")["plan"])
+    c.sh(2, "attrd_updater --name smbd-p_smbd --update 1; "
+            "crm_resource -r p_smbd --meta --delete-parameter maintenance; " + SETTLE, 200)
+
     (found,) = answer(c, 1, "cotdb check")["findings"]
     assert (found["rule"], found["cure"]) == ("address-waits", "cotdb setup")
     history = f"{SETTLE}; cibadmin --query --scope status | grep -o 'call-id=\"[0-9]*\"' | sort"
