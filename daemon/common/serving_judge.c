@@ -44,11 +44,14 @@ const struct serving_test *serving_fault(const struct serving_tests *t)
 	return worst;
 }
 
+bool serving_admits_nobody(const struct serving_test *fault)
+{
+	return fault != NULL && fault->effect.impact < IMPACT_SOME;
+}
+
 static bool admits_nobody(const struct serving_node *n)
 {
-	const struct serving_test *fault = serving_fault(&n->tests);
-
-	return fault != NULL && fault->effect.impact < IMPACT_SOME;
+	return serving_admits_nobody(serving_fault(&n->tests));
 }
 
 static enum serving_extent extent_of(const struct serving_node *n)
@@ -88,9 +91,6 @@ static bool is_no_worse(const struct serving_node *other, const struct serving_n
 {
 	if (other == n || other->role != ROLE_SERVER || other->tests.n == 0)
 		return false;
-	/* Users who still work here would find no room on a node that is full */
-	if (has_fault_cured(other, CURE_IF_IDLE) && !has_fault_cured(n, CURE_AT_ONCE))
-		return false;
 	if (admits_nobody(n) && !admits_nobody(other))
 		return true;
 	for (size_t i = 0; i < other->tests.n; i++)
@@ -110,7 +110,9 @@ struct serving_verdict serving_judge(const struct serving_picture *p, const stru
 		if (!is_no_worse(other, n))
 			continue;
 		v.has_substitute = true;
-		if (extent_of(other) < SERVES_SOME)
+		/* Users who still work here would find no room on a node that is full */
+		if (extent_of(other) < SERVES_SOME ||
+		    (has_fault_cured(other, CURE_IF_IDLE) && !has_fault_cured(n, CURE_AT_ONCE)))
 			continue;
 		for (const struct serving_test *t = n->tests.list; t < n->tests.list + n->tests.n;
 		     t++) {

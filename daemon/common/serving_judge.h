@@ -55,5 +55,7 @@ struct serving_verdict {
 struct serving_verdict serving_judge(const struct serving_picture *p, const struct serving_node *n);
 /* The verdict's `fault`, which depends on no other node */
 const struct serving_test *serving_fault(const struct serving_tests *t);
+/* Whether a fault keeps all new clients out; NULL does not */
+bool serving_admits_nobody(const struct serving_test *fault);
 
 #endif

@@ -83,10 +83,9 @@ void dns_name_settle(struct watch *w)
 	    domain->result.state == ADMISSION_UNTESTED) {
 		job_drop(&t->task.job);
 		json_object_put(t->result);
-		*t = (struct dns_name_test){ .is_tested = false };
+		*t = (struct dns_name_test){ .task.rules = NULL };
 		return;
 	}
-	t->is_tested = true;
 	t->task.rules = &rules;
 	if (task_has_ended(&t->task, w->now_ms))
 		result_take(w);

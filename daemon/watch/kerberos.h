@@ -41,7 +41,7 @@ void keytab_settle(struct watch *w);
 struct dns_name_test {
 	struct task task;
 	json *result;
-	bool is_tested, is_renewing;
+	bool is_renewing;
 	uint64_t renewal_due_ms, config_changed_ms;
 };
 

@@ -197,7 +197,7 @@ static json *now_json(const struct watch *w)
 		json_object_object_add(to, "domain", domain_json(w));
 	if (w->keytab.task.rules != NULL)
 		json_object_object_add(to, "keytab", result_json(w, &w->keytab.task, NULL));
-	if (w->dns_name.is_tested)
+	if (w->dns_name.task.rules != NULL)
 		json_object_object_add(to, "dns_name",
 				       result_json(w, &w->dns_name.task, w->dns_name.result));
 	if (w->other_mounts.hangs)

@@ -31,9 +31,9 @@ static bool has_any_link(const struct address_book *b, uint32_t pnn)
 static bool is_useless(const struct address_book *b, uint32_t pnn)
 {
 	const struct book_node *n = pnn == b->self ? &b->own : book_node_find(b, pnn);
-	const struct serving_test *fault = n != NULL ? serving_fault(&n->tests) : NULL;
 
-	return (fault != NULL && fault->effect.impact < IMPACT_SOME) || !has_any_link(b, pnn);
+	return (n != NULL && serving_admits_nobody(serving_fault(&n->tests))) ||
+	       !has_any_link(b, pnn);
 }
 
 bool successor_serves(const struct engine *e, uint32_t from, uint32_t to)

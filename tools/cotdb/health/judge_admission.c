@@ -15,8 +15,7 @@ static const struct refusal {
 } refusals[] = {
 	{ "connect", "hangs", PROBLEM_CONNECT_FAILED, NULL,
 	  "look for a mount that hangs on that node, even one without a share, and for a name "
-	  "service that does "
-	  "not answer; if this outlasts the repair, restart smbd there",
+	  "service that does not answer; if this outlasts the repair, restart smbd there",
 	  NULL },
 	{ "connect", "full", PROBLEM_CONNECT_FAILED,
 	  "further clients cannot connect to these nodes; those that are connected go on working",
@@ -29,8 +28,7 @@ static const struct refusal {
 	{ "domain", "no-id", PROBLEM_DOMAIN_UNUSABLE,
 	  NO_DOMAIN_LOGINS ", unless they have a Unix account",
 	  "install libnss-winbind, and add winbind to passwd and group in /etc/nsswitch.conf; if "
-	  "the users "
-	  "have Unix accounts from elsewhere, use the idmap backend nss",
+	  "the users have Unix accounts from elsewhere, use the idmap backend nss",
 	  NULL },
 	{ "domain", "no-mapping", PROBLEM_DOMAIN_UNUSABLE,
 	  NO_DOMAIN_LOGINS ", unless their id is still cached",
@@ -42,9 +40,8 @@ static const struct refusal {
 	{ "domain", "clock", PROBLEM_DOMAIN_UNUSABLE,
 	  "users cannot log in on these nodes with Kerberos, nor with a password once winbindd has "
 	  "to connect again; those who are connected can go on",
-	  "set the clock, and keep it synchronized with the domain, for example with chrony; if "
-	  "all "
-	  "nodes report this, check the controller's clock too",
+	  "set the clock, and keep it synchronized with the domain, for example with chrony; "
+	  "if all nodes report this, check the controller's clock too",
 	  NULL },
 	{ "domain", "keytab", PROBLEM_DOMAIN_UNUSABLE, NO_TICKETS,
 	  "see 'Keytabs' in operations.md for how to keep it current; to update it, on these nodes",

@@ -249,7 +249,7 @@ static void fault_add(struct node *n, enum readiness readiness, const struct ser
 	bool is_mount = t->name[0] == '/';
 
 	reason_add(n, readiness, "%s %s: %s%s%s; see cotdb health", n->name,
-		   t->effect.impact < IMPACT_SOME ? "cannot serve clients" : "serves only in part",
+		   serving_admits_nobody(t) ? "cannot serve clients" : "serves only in part",
 		   is_mount ? t->name : "", is_mount ? " " : "", t->why);
 }
 

@@ -225,8 +225,8 @@ void watch_world_facts(struct serving_facts *to, bool is_troubled)
 	w->connect.admission.result = w->domain.admission.result =
 	    is_troubled ? (struct admission_result){ ADMISSION_FAILED, "it refuses", "the rest" }
 			: (struct admission_result){ .state = ADMISSION_OK };
-	w->domain.last.clock.is_known = w->dns_name.is_tested = true;
-	w->keytab.task.rules = w->config.rules;
+	w->domain.last.clock.is_known = true;
+	w->keytab.task.rules = w->dns_name.task.rules = w->config.rules;
 	w->dns_name.result = json_tokener_parse(
 	    "{ \"name\": \"a.b\", \"state\": \"missing\", \"why\": \"no\", \"command\": \"net\" }");
 	watch_world_report(w, to);

@@ -313,6 +313,19 @@ static void test_lesser_evil(void **state)
 	EXPECT(GRACE + 1, "10");
 }
 
+/* The move has filled the host. An address that prefers its first node would now go to and fro. */
+static void test_full_host_keeps_the_clients(void **state)
+{
+	(void)state;
+	begin("lw", "ww", NULL);
+	EXPECT(DELAY, "10");
+	holder = 1;
+	tests_set(1, "wc");
+	EXPECT(LONG, "10");
+	tests_set(0, "ww");
+	EXPECT(HOLD, "00");
+}
+
 static void test_stall_for_all(void **state)
 {
 	(void)state;
@@ -438,6 +451,7 @@ int main(void)
 		cmocka_unit_test(test_idle_address),
 		cmocka_unit_test(test_effect_of_an_older_release),
 		cmocka_unit_test(test_lesser_evil),
+		cmocka_unit_test(test_full_host_keeps_the_clients),
 		cmocka_unit_test(test_stall_for_all),
 		cmocka_unit_test(test_silent_host),
 		cmocka_unit_test(test_taken_back),
