@@ -181,7 +181,8 @@ enum ipc_type {
 	IPC_WATCH_STATE = 288,
 	/* cotdb-watch -> engine, each second (serving.h) */
 	IPC_WATCH_FACTS, /* u8 enum serving_part, u8 is_last, bytes: the next piece of that part */
-	IPC_WATCH_TESTS, /* struct serving_tests */
+	IPC_WATCH_TESTS, /* struct serving_tests; during a fault, to the end, struct ctdb_address of each local address
+			    that has a TCP client */
 };
 
 /* Sends one packet; 0 or -errno (-EAGAIN on a full non-blocking channel) */

@@ -13,11 +13,14 @@
 #include "daemon/common/ipc.h"
 #include "daemon/common/log.h"
 #include "daemon/common/loop.h"
+#include "daemon/common/serving_judge.h"
 #include "lib/monotonic.h"
+#include "lib/payload.h"
 
 #define TICK_MS	    500U
 #define REPORT_MS   900U /* so: every other tick */
 #define PIECE_BYTES (IPC_MAX - 64U)
+#define IN_USE_MAX  512U
 
 static struct loop *loop;
 static int mounts_fd;
@@ -47,6 +50,18 @@ static void part_send(const struct watch *w, enum serving_part part)
 	json_object_put(object);
 }
 
+/* A move also resets the clients of other servers, such as NFS, and the engine knows only Samba's. It is slow to list
+ * the kernel's connections, so that is done here, and only during a fault. */
+static void addresses_in_use_write(struct writer *packet)
+{
+	static union listen_address found[IN_USE_MAX];
+	const size_t n = listen_in_use(found, IN_USE_MAX);
+
+	_Static_assert(sizeof(found[0]) == ctdb_address_SIZE, "it is sent as it is");
+	_Static_assert(SERVING_TESTS_BYTES + sizeof(found) <= PIECE_BYTES, "one packet holds both");
+	writer_bytes(packet, found, n * sizeof(found[0]));
+}
+
 static void report_send(struct watch *w)
 {
 	static struct serving_test list[SERVING_TESTS_MAX];
@@ -61,6 +76,8 @@ static void report_send(struct watch *w)
 	report_tests(w, &tests);
 	packet = ipc_begin(buf, IPC_WATCH_TESTS);
 	serving_tests_write(&tests, &packet);
+	if (serving_fault(&tests) != NULL)
+		addresses_in_use_write(&packet);
 	packet_send(&packet);
 	reported_ms = w->now_ms;
 }

@@ -127,6 +127,44 @@ bool listen_has_clients(const struct listen_list *l)
 	return table_has_client("/proc/net/tcp", l) || table_has_client("/proc/net/tcp6", l);
 }
 
+static bool is_among(const union listen_address *a, const union listen_address *list, size_t n)
+{
+	while (n > 0 && !listen_is_same(a, &list[n - 1]))
+		n--;
+	return n > 0;
+}
+
+/* Listening sockets come first; a connection from another port is an outgoing one */
+static size_t table_in_use(const char *path, union listen_address *found, size_t n, size_t max)
+{
+	uint8_t listens[(UINT16_MAX + 1) / 8] = { 0 };
+	FILE *f = fopen(path, "re");
+	struct listen_socket s;
+	unsigned int state;
+
+	if (f == NULL)
+		return n;
+	while (n < max && table_next(f, &s, &state)) {
+		const unsigned int port = listen_port(&s.at);
+		const uint8_t bit = (uint8_t)(1U << port % 8);
+
+		if (state == STATE_LISTEN)
+			listens[port / 8] |= bit;
+		else if (state == STATE_ESTABLISHED && (listens[port / 8] & bit) != 0 &&
+			 !is_among(&s.at, found, n))
+			found[n++] = s.at;
+	}
+	(void)fclose(f);
+	return n;
+}
+
+size_t listen_in_use(union listen_address *found, size_t max)
+{
+	size_t n = table_in_use("/proc/net/tcp", found, 0, max);
+
+	return table_in_use("/proc/net/tcp6", found, n, max);
+}
+
 /* Calls visit() with the inode of each socket of a process, until it returns true; returns whether it did */
 static bool each_socket(pid_t pid, bool (*visit)(uint64_t inode, void *context), void *context)
 {

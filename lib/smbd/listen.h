@@ -41,6 +41,8 @@ void listen_free(struct listen_list *l);
 bool listen_is_at(const struct listen_list *l, const union listen_address *a);
 /* Whether the server has accepted a connection that is still established; l: from listen_read() */
 bool listen_has_clients(const struct listen_list *l);
+/* Finds the local addresses at which any server has an established connection. Returns how many, at most max */
+size_t listen_in_use(union listen_address *found, size_t max);
 
 /* Parses a numeric address; returns whether it is valid. port: 1 to 65535 */
 bool listen_parse(const char *text, unsigned int port, union listen_address *a);

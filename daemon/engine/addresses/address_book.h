@@ -31,9 +31,10 @@ struct address_link {
 
 /* Whether this node leaves an address to others, because it cannot serve (address_serving.c) */
 struct address_serving {
-	bool is_given_up; /* Pacemaker is to keep the address off this node */
-	bool is_unwanted; /* no other node has taken it */
-	bool is_idle;	  /* the caller has found it here, without an SMB connection */
+	bool is_given_up;    /* Pacemaker is to keep the address off this node */
+	bool is_unwanted;    /* no other node has taken it */
+	bool is_idle;	     /* the caller has found it here, without a connection */
+	bool has_tcp_client; /* of any server, as cotdb-watch reports during a fault */
 	/* Since when; 0: it is not so */
 	uint64_t avoidable_ms
 	    [CURE_NEVER];     /* a host is free of a fault with that cure, or a sooner one */

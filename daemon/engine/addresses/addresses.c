@@ -213,7 +213,8 @@ static void serving_settle(struct engine *e, const uint32_t *others, size_t coun
 		b->version++;
 	}
 	for (struct book_address *a = b->list; a < b->list + b->n; a++)
-		a->serving.is_idle = a->is_here && connections_count(e, &a->ip) == 0;
+		a->serving.is_idle =
+		    a->is_here && !a->serving.has_tcp_client && connections_count(e, &a->ip) == 0;
 	book_serving_settle(b, others, count, e->options->number[OPTION_share_fault_delay], now_ms);
 	if (b->own.has_given_up == had_given_up)
 		return;
@@ -343,6 +344,19 @@ int addresses_take_report(struct engine *e, uint32_t pnn, struct slice data)
 	return rc;
 }
 
+static void tcp_clients_take(struct address_book *b, struct cursor *c)
+{
+	struct ctdb_address ip;
+
+	for (struct book_address *a = b->list; a < b->list + b->n; a++)
+		a->serving.has_tcp_client = false;
+	while (c->left > 0 && ctdb_address_decode(c, &ip) == 0) {
+		ctdb_address_normal(&ip);
+		for (struct book_address *a = b->list; a < b->list + b->n; a++)
+			a->serving.has_tcp_client |= ctdb_address_same_ip(&a->ip, &ip);
+	}
+}
+
 /* A node with a fault needs repeated reports that this one works */
 int addresses_tested(struct engine *e, struct cursor *c)
 {
@@ -351,6 +365,7 @@ int addresses_tested(struct engine *e, struct cursor *c)
 
 	if (rc < 0)
 		return rc;
+	tcp_clients_take(&s->book, c);
 	s->tested_ms = monotonic_ms();
 	s->book.version += rc > 0 || book_has_fault_elsewhere(&s->book);
 	addresses_settle(e);

@@ -13,6 +13,7 @@ from directory import ADDRESS, ADMINISTRATOR, DOMAIN, REALM, SILENCE, Directory
 from harness import TOOL, base, cotdb_status, say
 from link import where
 from smb import Samba, smbd
+from smb2 import socket_outside
 from test_admission import configure, expect_throughout, wait_problem, wait_state
 from test_serving import facts
 
@@ -30,6 +31,13 @@ exec samba -i -M single -s "$0/dc2/etc/smb.conf" --option='server services=-dnsu
 # By these a member finds controllers (ads_dns_query_dcs() and its siblings)
 SERVICES = [(f"_{service}._tcp.{site}dc", port) for service, port in (("ldap", 389), ("kerberos", 88))
             for site in ("", "Default-First-Site-Name._sites.")]
+# Serves one client at the port of NFS, with a socket for both versions of IP
+OTHER_SERVER = """
+import socket
+server = socket.create_server(("", 2049), family=socket.AF_INET6, dualstack_ipv6=True)
+print("ready", flush=True)
+server.accept()[0].recv(1)
+"""
 
 
 def gather_addresses(c, k):
@@ -52,9 +60,15 @@ def test_a_full_node_keeps_its_clients():
         gather_addresses(c, 1)
         for k in 1, 2:
             configure(c, k, "max smbd processes = 8")
-        with Crowd(c, smbd.ADDRESSES[0], 12) as crowd:
+        server = c.start(1, f"exec python3 -c '{OTHER_SERVER}'")
+        assert server.stdout.readline() == "ready\n"
+        with socket_outside(c) as other, Crowd(c, smbd.ADDRESSES[0], 12) as crowd:
+            other.connect((smbd.ADDRESSES[1], 2049))
             fix = wait_problem(c, "connect-failed", "max smbd processes = 8", 1)["command"]
             assert failing(c, 1) == [("connect", "some")] and 2 < len(crowd.clients) < 12
+            expect_throughout(18, lambda: places(c) == [[1], [1]])
+            other.close()
+            server.communicate(timeout=30)
             c.wait("the idle address moves", lambda: places(c) == [[1], [2]], 30, 1)
             expect_throughout(6, lambda: places(c) == [[1], [2]])
             c.sh(1, f"sed -i '/max smbd processes/d' /etc/samba/smb.conf && {fix}")

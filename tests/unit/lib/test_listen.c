@@ -5,6 +5,7 @@
 #include <stddef.h>
 #include <cmocka.h>
 #include <stdio.h>
+#include <unistd.h>
 #include "lib/smbd/listen.h"
 
 enum { OTHERS = 20, MAX = 8 };
@@ -35,9 +36,55 @@ static void test_away(void **state)
 	assert_int_equal(listen_ways(&l, 445, ways, 1), 1);
 }
 
+static bool is_in_use(const union listen_address *a)
+{
+	static union listen_address found[4096];
+	size_t n = listen_in_use(found, sizeof(found) / sizeof(found[0])), times = 0;
+
+	for (size_t i = 0; i < n; i++)
+		times += listen_is_same(&found[i], a);
+	assert_in_range(times, 0, 1);
+	return times == 1;
+}
+
+/* A socket at a loopback address that no other process uses */
+static int socket_at(unsigned int network, union listen_address *a)
+{
+	const int fd = socket(AF_INET, SOCK_STREAM, 0);
+	socklen_t len = sizeof(a->v4);
+
+	a->v4 = (struct sockaddr_in){ .sin_family = AF_INET };
+	a->v4.sin_addr.s_addr = htonl(127U << 24 | network << 22 | (uint32_t)getpid());
+	assert_int_equal(bind(fd, &a->any, len), 0);
+	assert_int_equal(getsockname(fd, &a->any, &len), 0);
+	return fd;
+}
+
+static void test_in_use(void **state)
+{
+	union listen_address at, from;
+	const int server = socket_at(1, &at);
+	int clients[2];
+
+	(void)state;
+	assert_int_equal(listen(server, 2), 0);
+	assert_false(is_in_use(&at));
+	for (size_t i = 0; i < 2; i++) {
+		clients[i] = socket_at(2, &from);
+		assert_int_equal(connect(clients[i], &at.any, sizeof(at.v4)), 0);
+		assert_true(accept(server, NULL, NULL) >= 0);
+	}
+	assert_true(is_in_use(&at));
+	assert_false(is_in_use(&from));
+	close(clients[0]);
+	close(clients[1]);
+	assert_false(is_in_use(&at));
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = { cmocka_unit_test(test_away) };
+	const struct CMUnitTest tests[] = { cmocka_unit_test(test_away),
+					    cmocka_unit_test(test_in_use) };
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
