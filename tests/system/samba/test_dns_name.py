@@ -21,15 +21,15 @@ CHANGES = itertools.count()
 
 def look(c):
     """A change of the configuration stands in for the hour after which the nodes look at the name's age"""
-    def digest(k):
-        return facts(c, k)["digests"]["globals"].get("test:change")
+    def digest(now):
+        return now["digests"]["globals"].get("test:change")
 
     def has_looked(k):
         now = facts(c, k)
-        return (digest(k) != before and now["dns_name"]["outdated_ms"] is None and
+        return (digest(now) != before and now["dns_name"]["outdated_ms"] is None and
                 now["dns_name"]["age_ms"] < now["config"]["age_ms"])
 
-    before = digest(1)
+    before = digest(facts(c, 1))
     c.sh(1, f"net conf setparm global test:change {next(CHANGES)}")
     c.wait("both nodes have looked", lambda: all(map(has_looked, c.nodes)), 90, 1)
 
