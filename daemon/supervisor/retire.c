@@ -18,7 +18,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/magic.h>
 #include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -26,7 +25,6 @@
 #include <string.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
 #include <tdb.h>
 #include <unistd.h>
 #include "daemon/common/child.h"
@@ -48,20 +46,25 @@ struct retire {
 	pid_t killer; /* the process that kills holders, 0: none */
 };
 
+/* The kernel grants a write lease only to the one process that has a file open (fcntl(2)). Another's open() meanwhile sends a
+ * signal, so that is one which is ignored. A filesystem without leases gives false. */
+static bool file_is_unused(int fd)
+{
+	return fcntl(fd, F_SETSIG, SIGURG) == 0 && fcntl(fd, F_SETLEASE, F_WRLCK) == 0 &&
+	       fcntl(fd, F_SETLEASE, F_UNLCK) == 0;
+}
+
 /*
  * tdb_open() resets all mutexes if it gets the file's ACTIVE lock for writing. A child of smbd does not hold that lock
  * (tdb_reopen_all()), so once its parent is gone, its chain lock would not be waited for. This takes the lock in its place,
- * for an open file description, which conflicts with this process's own tdb_open() too. A file on a disk may have mutexes
- * that were locked before the boot, and needs the reset.
+ * for an open file description, which conflicts with this process's own tdb_open() too. A file that nobody has open may have
+ * mutexes that were locked before the boot, and needs the reset.
  */
 static int mutexes_keep(int fd)
 {
 	struct flock lock = { .l_type = F_RDLCK, .l_start = ACTIVE_LOCK_OFFSET, .l_len = 1 };
-	struct statfs fs;
 
-	if (fstatfs(fd, &fs) != 0)
-		return -errno;
-	return fs.f_type != TMPFS_MAGIC || fcntl(fd, F_OFD_SETLKW, &lock) == 0 ? 0 : -errno;
+	return file_is_unused(fd) || fcntl(fd, F_OFD_SETLKW, &lock) == 0 ? 0 : -errno;
 }
 
 static int database_wipe(const char *path, int tdb_flags)

@@ -61,7 +61,8 @@ static char ask(struct client *c, char what)
 	return got;
 }
 
-/* The life of a client: l lock, u unlock, f fetch ('+' there, '-' not), then whatever it is sent */
+/* The life of a client: l lock, u unlock, f fetch ('+' there, '-' not), o give up the ACTIVE lock, which a child of smbd
+ * does not have */
 static _Noreturn void client_main(const char *path, int in, int out, int hash_size, int flags)
 {
 	struct tdb_context *tdb = tdb_open(path, hash_size, flags, O_RDWR | O_CREAT, 0600);
@@ -77,6 +78,13 @@ static _Noreturn void client_main(const char *path, int in, int out, int hash_si
 			say = tdb_chainunlock(tdb, the_key()) == 0 ? 'u' : '!';
 		else if (what == 'f')
 			say = tdb_exists(tdb, the_key()) ? '+' : '-';
+		else if (what == 'o')
+			say =
+			    fcntl(tdb_fd(tdb), F_SETLK,
+				  &(struct flock){ .l_type = F_UNLCK, .l_start = 4, .l_len = 1 }) ==
+				    0
+				? 'o'
+				: '!';
 	}
 	_exit(0);
 }
@@ -282,6 +290,48 @@ static void a_stopped_holder_is_killed_and_nobody_else(void **state)
 	close(holder.from);
 }
 
+static void a_holder_without_its_parent_is_waited_for(void **state)
+{
+	struct client orphan;
+	struct retire *r;
+
+	(void)state;
+	need_mutexes();
+	client_start(&orphan, "locking.tdb.0");
+	assert_int_equal(ask(&orphan, 'o'), 'o');
+	assert_int_equal(ask(&orphan, 'l'), 'l');
+	assert_int_equal(retire_begin(dir, &r), 0);
+	assert_int_equal(wait_result(r, 500), 0);
+	assert_int_equal(ask(&orphan, 'f'), '+');
+	assert_int_equal(ask(&orphan, 'u'), 'u');
+	assert_int_equal(wait_result(r, BOUND_MS), 1);
+	assert_int_equal(ask(&orphan, 'f'), '-');
+	retire_free(r);
+	client_end(&orphan);
+}
+
+/* A copy of a locked file is what a power loss leaves on a disk: the kernel never releases its mutex */
+static void a_lock_from_before_the_boot_does_not_matter(void **state)
+{
+	struct client holder;
+	struct retire *r;
+	char command[192], path[128];
+
+	(void)state;
+	need_mutexes();
+	client_start(&holder, "original");
+	assert_int_equal(ask(&holder, 'l'), 'l');
+	path_of(path, "locking.tdb.0");
+	snprintf(command, sizeof(command), "cd %s && cp original locking.tdb.0", dir);
+	assert_int_equal(system(command), 0);
+	assert_int_equal(holder_locks(path, holder.pid), 1);
+	assert_int_equal(retire_begin(dir, &r), 0);
+	assert_int_equal(wait_result(r, BOUND_MS), 1);
+	assert_false(exists("locking.tdb.0"));
+	retire_free(r);
+	client_end(&holder);
+}
+
 static void a_holder_that_was_killed_does_not_matter(void **state)
 {
 	struct client holder, other;
@@ -404,6 +454,10 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_stopped_holder_is_killed_and_nobody_else, set_up,
 						tear_down),
 		cmocka_unit_test_setup_teardown(a_holder_that_was_killed_does_not_matter, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(a_holder_without_its_parent_is_waited_for, set_up,
+						tear_down),
+		cmocka_unit_test_setup_teardown(a_lock_from_before_the_boot_does_not_matter, set_up,
 						tear_down),
 		cmocka_unit_test_setup_teardown(giving_up_lets_the_clients_go_on, set_up,
 						tear_down),
