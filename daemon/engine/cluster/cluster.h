@@ -45,7 +45,7 @@ const struct cluster_node *cluster_node_by_pnn(const struct engine *e, uint32_t 
 /* Reports the names in the nodelist to the core */
 void cluster_tell_names(struct engine *e);
 const struct cluster_settings *cluster_settings(const struct engine *e);
-/* The numeric address of this node's first link; 0 or -errno. May block: for the start only. */
+/* The numeric address of this node's first link; 0 or -errno. It waits for corosync: for the start only. */
 int cluster_local_address(const struct engine *e, char *address, size_t size);
 /* The address that this node is to announce now; "": it stays as it is. Lent until the next event of the loop. */
 const char *cluster_own_address(const struct engine *e);

@@ -12,7 +12,6 @@
 
 #include <arpa/inet.h>
 #include <errno.h>
-#include <netdb.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -356,37 +355,22 @@ void cluster_tell_names(struct engine *e)
 int cluster_local_address(const struct engine *e, char *address, size_t size)
 {
 	const struct cluster *c = e->cluster;
-	const struct cluster_node *node = cluster_node_by_pnn(e, e->pnn);
-	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_ADDRCONFIG };
-	struct addrinfo *found;
-	char key[CMAP_KEYNAME_MAXLEN + 1], text[CORE_NAME_SIZE], *ip;
-	int rc;
+	char key[CMAP_KEYNAME_MAXLEN + 1], text[1024], *ip;
 
 	if (cluster_own_address(e)[0] != '\0') {
 		snprintf(address, size, "%s", cluster_own_address(e));
 		return 0;
 	}
 	/* A host name, on a node that is alone or without knet. What corosync made of it when it started, and has not
-	 * updated since (member_object_joined()): "r(0) ip(10.0.0.1) r(1) ..." */
+	 * updated since (member_object_joined()): "r(0) ip(10.0.0.1) r(1) ...". It admits no client before that
+	 * (corosync_sync_completed()), so the resolver, which could wait, is not needed. */
 	snprintf(key, sizeof(key), "runtime.members.%u.ip", c->local_nodeid);
-	if (map_text(c->cmap, key, text, sizeof(text)) == 0) {
-		ip = strstr(text, "ip(");
-		if (ip != NULL) {
-			ip += strlen("ip(");
-			ip[strcspn(ip, ")")] = '\0';
-			if (cluster_is_numeric(ip)) {
-				snprintf(address, size, "%s", ip);
-				return 0;
-			}
-		}
-	}
-	if (node == NULL || node->address[0] == '\0')
-		return -ENOENT;
-	/* A host's name: only while the engine starts */
-	if (getaddrinfo(node->address, NULL, &hints, &found) != 0)
+	if (map_text(c->cmap, key, text, sizeof(text)) != 0 || (ip = strstr(text, "ip(")) == NULL)
 		return -EADDRNOTAVAIL;
-	rc = getnameinfo(found->ai_addr, found->ai_addrlen, address, (socklen_t)size, NULL, 0,
-			 NI_NUMERICHOST);
-	freeaddrinfo(found);
-	return rc == 0 ? 0 : -EADDRNOTAVAIL;
+	ip += strlen("ip(");
+	ip[strcspn(ip, ")")] = '\0';
+	if (!cluster_is_numeric(ip))
+		return -EADDRNOTAVAIL;
+	snprintf(address, size, "%s", ip);
+	return 0;
 }

@@ -179,6 +179,21 @@ while sys.stdin not in select.select([s, sys.stdin], [], [])[0]:
 
 
 @pytest.mark.long
+def test_nodelist_with_a_name(cluster):
+    """The engine gets its address from corosync, also when the name no longer resolves"""
+    c = cluster(1, "--token", "3000", *OPTIONS)
+    c.sh(1, f"sed -i 's/ring0_addr: .*/ring0_addr: {c.name(1)}/' /etc/corosync/corosync.conf && sync")
+    c.power_loss(1)
+    c.sandbox("start", "node1")
+    c.wait_active()
+    assert c.sh(1, "corosync-cmapctl -g nodelist.node.0.ring0_addr").split()[-1] == c.name(1)
+    c.sh(1, "cotdb supervisor stop && : >/etc/hosts")
+    c.sandbox("daemon", "node1")
+    c.wait_active()
+    assert "10.77.0.1 " in c.sh(1, "ctdb status")
+
+
+@pytest.mark.long
 def test_frozen_disk(cluster):
     """As for a snapshot. A commit waits for the disk, and nothing else does."""
     c = cluster(2, "--token", "3000", "--disk", "300", *OPTIONS)
@@ -237,3 +252,28 @@ sys.stdin.read()""")) as holder:
         c.wait("node2 has a new engine", lambda: c.active_anew(2, pid), 30)
         assert holder.wait(20) != 0 and HANGS in c.sh(2, LOG)
     assert c.readkey(2, "moves.tdb", "new") == "value"
+
+
+@pytest.mark.long
+def test_memory_of_a_client(cluster):
+    """The engine reads which lock a client waits for. Here that page cannot be brought in, as from a stalled swap."""
+    c = cluster(2, "--token", "3000", *OPTIONS)
+    c.expect_moves(1, 2)
+    c.sh(2, "mkdir /run/swap && truncate -s 4096 /run/swap/page")
+    c.sh(2, fuse_over("/run/swap"))
+    pid = c.daemon(2)["engine_pid"]
+    with c.start(2, "exec " + python("""
+import ctypes, fcntl, mmap, os, socket, sys
+engine = socket.socket(socket.AF_UNIX)
+engine.connect("/run/ctdb/ctdbd.socket")
+fd = os.open("/run/cotdb/volatile/moves.tdb.1", os.O_RDWR)
+page = mmap.mmap(os.open("/run/swap/page", os.O_RDWR), 4096)
+print("mapped", flush=True)
+sys.stdin.readline()
+ctypes.CDLL(None).fcntl(fd, fcntl.F_SETLKW, ctypes.byref(ctypes.c_char.from_buffer(page)))""")) as client:
+        assert client.stdout.readline() == "mapped\n"
+        with stalled(c, 2, *FUSE_STALL):
+            print(file=client.stdin, flush=True)
+            c.wait("the supervisor ends the engine", lambda: HANGS in c.sh(2, LOG), 20, 0.3)
+            c.wait("node2 has a new engine", lambda: c.active_anew(2, pid), 30)
+            c.expect_moves(1, 2)
