@@ -55,6 +55,7 @@ SUBCOMMANDS = "|".join(re.escape(row[0]) for row in rows("tools/common/commands.
 COMMAND = re.compile(rf"""(?<![\w/.:-])(?:
       (?:crm|pcs)\ [a-z]+\ [a-z_]+ | cotdb\ (?:{SUBCOMMANDS}) | ctdb\ (?:unban|setvar)
     | gluster\ volume\ \w+ | net\ ads\ \w+ | net\ setlocalsid | ip\ (?:link|address)\ \w+ | systemctl\ [a-z-]+
+    | smbcontrol\ \w+\ [a-z-]+
     | (?!(?:add|and|or|with|without|use|raise|longer|reboot|rule|cotdbd)\ ) [a-z][\w-]+\ --?[A-Za-z0-9][\w-]*
     | crm_\w+ | corosync-(?:\w+tool|keygen) | testparm | findmnt | getent | klist | id(?=\ (?:USER|smbuser))
     )(?![\w-])""", re.X)

@@ -260,7 +260,7 @@ def _(r):
     restart_smbd(r)
 
 
-@case("settings", "multichannel")
+@case("settings", "multichannel", "smbcontrol all reload-config")
 def _(r):
     for value in "yes", "no":
         for k in r.everybody():

@@ -23,6 +23,7 @@ ELSEWHERE = {
     "samba/test_accounts.py": ("health/accounts-differ", "health/account-missing"),
     "samba/test_admission.py": ("health/connect-failed", "health/domain-unusable", "net ads join"),
     "samba/test_clocks.py": ("health/clocks-differ",),
+    "samba/test_cures.py": ("smbcontrol smbd reload-config",),
     "samba/test_dns_name.py": ("health/dns-name",),
     "samba/test_crashes.py": ("health/smbd-crashed",),
     "samba/test_idmap.py": ("health/idmap-missing",),
