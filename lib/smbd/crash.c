@@ -12,7 +12,8 @@
 #include "lib/protocol.h"
 
 /* A panic ends with abort(), or with exit(1) if it may not leave a core file (dump_core(), source3/lib/dumpcore.c).
- * smbd itself takes any code but 0 for an unclean end (smbd_sig_chld_handler()). The two signals are somebody's wish. */
+ * smbd itself takes any code but 0 for an unclean end (smbd_sig_chld_handler()). SIGKILL and SIGTERM are sent on
+ * purpose, by an admin, the keeper or the kernel, and so show no bug in smbd. */
 bool smbd_has_crashed(int status)
 {
 	if (WIFSIGNALED(status))
