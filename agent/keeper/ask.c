@@ -99,19 +99,10 @@ int keeper_ask(const struct keeper_file *f, enum smb_probe_depth depth, unsigned
 	return error;
 }
 
-/* smbd also counts its helpers, such as notifyd (add_child_pid(), source3/smbd/server.c), so it can be full without a
- * client */
 bool keeper_is_full(const struct keeper_options *o, const struct keeper_file *f,
 		    const struct keeper_answer *a)
 {
-	struct process_list l = { 0 };
-	struct process smbd;
-	bool is_full = a->result == SMB_PROBE_CLOSES && o->max_processes > 0 &&
-		       process_find(smbd_of(f), &smbd) && process_descendants(&smbd, &l) == 0 &&
-		       l.n >= o->max_processes;
-
-	process_list_free(&l);
-	return is_full;
+	return a->result == SMB_PROBE_CLOSES && process_is_full(smbd_of(f), o->max_processes);
 }
 
 /* winbindd creates its socket last, and exits before that if the domain was not

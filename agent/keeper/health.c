@@ -16,7 +16,7 @@
  *
  * A refusal is an answer, and a restart would not change it. Nor is smbd restarted under its clients because it closes
  * new connections, as it does at "max smbd processes" (smbd_accept_connection(), source3/smbd/server.c). That holds whatever
- * smb.conf says now, because smbd may go by an older limit for three minutes.
+ * smb.conf says now, because the main smbd keeps its limit until it is told to reload.
  */
 #include "config.h"
 #include "keeper.h"

@@ -75,6 +75,7 @@ struct connect_report {
 	union listen_address to, from; /* AF_UNSPEC: not found yet */
 	enum smb_step reached, denied;
 	enum smb_step passed; /* the furthest step passed with these settings */
+	unsigned long limit;  /* the lowest "max smbd processes" that smbd may go by; 0: none */
 };
 
 struct connect_test {

@@ -45,7 +45,8 @@ static void probe_start(struct watch *w, struct job *j)
 	struct admission *a = &t->admission;
 
 	if (t->config_changed_ms != w->config.changed_ms)
-		t->last = (struct connect_report){ .reached = t->last.reached };
+		t->last =
+		    (struct connect_report){ .reached = t->last.reached, .limit = t->last.limit };
 	t->config_changed_ms = w->config.changed_ms;
 	t->plan = w->plan;
 	if (job_spawn(j, JOB_PROMPT, connect_probe_run, w, w->now_ms) != 0) {

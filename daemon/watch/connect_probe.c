@@ -95,8 +95,8 @@ static const char *side_effect(const struct smb_conf *conf, size_t ipc)
 static enum smb_step last_step(const struct watch *w, struct connect_report *r)
 {
 	static const char *const denials[] = {
-		[SMB_STEP_NEGOTIATE] =
-		    "connections to smbd (hosts allow or hosts deny keeps the node itself out)",
+		[SMB_STEP_NEGOTIATE] = "connections to smbd (hosts allow, hosts deny or root "
+				       "directory keeps the node itself out)",
 		[SMB_STEP_SESSION] =
 		    "logins and tree connects (server smb encrypt, username map or the like "
 		    "forbids anonymous sessions)",
@@ -133,6 +133,13 @@ static bool setting_hits_users(const struct watch *w, const char *name)
 	return false;
 }
 
+/* smbd closes the connection if it cannot enter its root directory (smbd_process(), source3/smbd/smb2_process.c). With a
+ * variable such as %I, the probe has another one than the clients. */
+static bool root_is_per_client(const struct watch *w)
+{
+	return strchr(smb_conf_text(&w->conf, 0, "root directory", ""), '%') != NULL;
+}
+
 /* Whether the outcome is a refusal that says nothing about users and their shares */
 static bool refusal_is_for_probe(const struct watch *w, enum smb_step step,
 				 const struct smb_probe *p)
@@ -141,6 +148,8 @@ static bool refusal_is_for_probe(const struct watch *w, enum smb_step step,
 
 	if (forced != NULL)
 		return !setting_hits_users(w, forced);
+	if (step == SMB_STEP_NEGOTIATE && p->result == SMB_PROBE_CLOSES)
+		return root_is_per_client(w);
 	/* smbd refuses a proxy (smbd_smb2_tree_connect()), and a new root directory need not have /tmp */
 	if (step == SMB_STEP_TREE && p->result == SMB_PROBE_REFUSES &&
 	    (smb_conf_text(&w->conf, connect_section(w), "msdfs proxy", "")[0] != '\0' ||
@@ -223,32 +232,34 @@ static void way_find(const struct watch *w, struct connect_report *r)
 	r->to.any.sa_family = AF_UNSPEC;
 }
 
-/* Whether the settings explain the denial. Hosts are checked by the main smbd's settings, which may be minutes
- * behind. */
+/* Whether the settings explain the denial. Hosts are checked by the main smbd's settings, which may be
+ * older. */
 static bool denial_is_configured(const struct watch *w, const struct connect_report *r)
 {
 	if (r->denied == SMB_STEP_NEGOTIATE)
 		return smb_conf_text(&w->conf, 0, "hosts deny", "")[0] != '\0' ||
-		       smb_conf_text(&w->conf, 0, "hosts allow", "")[0] != '\0';
+		       smb_conf_text(&w->conf, 0, "hosts allow", "")[0] != '\0' ||
+		       root_is_per_client(w);
 	return r->denied > r->passed;
 }
 
-/* A full smbd closes each new connection, and serves the old ones (smbd_accept_connection(), source3/smbd/server.c). Its
- * helpers are counted here too, which makes up for a client that has just left. */
+/* The main smbd never reloads its settings by itself (source3/smbd/server.c). So a limit that was raised or removed
+ * counts until smbd has admitted the probe beyond it. */
 static void fullness_note(const struct watch *w, struct connect_report *r)
 {
-	const long limit = strtol(smb_conf_text(&w->conf, 0, "max smbd processes", "0"), NULL, 10);
-	struct process_list children = { .n = 0 };
-	struct process smbd;
+	const unsigned long limit =
+	    strtoul(smb_conf_text(&w->conf, 0, "max smbd processes", "0"), NULL, 10);
+	const pid_t smbd = admission_daemon(w, "smbd");
 
-	if (r->result.state == ADMISSION_FAILED && r->reached <= SMB_STEP_NEGOTIATE && limit > 0 &&
-	    process_find(admission_daemon(w, "smbd"), &smbd) &&
-	    process_descendants(&smbd, &children) == 0 && children.n >= (size_t)limit) {
-		r->result.state = ADMISSION_FULL;
-		(void)snprintf(r->result.why, sizeof(r->result.why),
-			       "smbd is full (max smbd processes = %ld)", limit);
-	}
-	process_list_free(&children);
+	if (r->limit == 0 || (limit != 0 && limit <= r->limit) ||
+	    (r->result.state == ADMISSION_OK && process_is_full(smbd, r->limit + 1)))
+		r->limit = limit;
+	if (r->result.state != ADMISSION_FAILED || r->reached > SMB_STEP_NEGOTIATE ||
+	    !process_is_full(smbd, r->limit))
+		return;
+	r->result.state = ADMISSION_FULL;
+	(void)snprintf(r->result.why, sizeof(r->result.why),
+		       "smbd is full (max smbd processes = %lu)", r->limit);
 }
 
 int connect_probe_run(void *arg)

@@ -158,6 +158,17 @@ int process_descendants(const struct process *root, struct process_list *l)
 	return error;
 }
 
+bool process_is_full(pid_t smbd, unsigned long limit)
+{
+	struct process_list l = { 0 };
+	struct process root;
+	bool is_full = limit > 0 && process_find(smbd, &root) &&
+		       process_descendants(&root, &l) == 0 && l.n >= limit;
+
+	process_list_free(&l);
+	return is_full;
+}
+
 /*
  * What was read of one process after the other need not fit together: a number may have passed from
  * a process of ours to a foreign one, whose child then looked like ours. A parent that lives now

@@ -33,6 +33,10 @@ bool process_find_child(pid_t parent, const char *program, struct process *p);
  * if root is gone. A process that is forked meanwhile may be missing. 0 or -errno; *l is emptied
  * first */
 int process_descendants(const struct process *root, struct process_list *l);
+/* Whether that main smbd has reached this "max smbd processes"; 0: no limit. It then closes each new connection, and serves
+ * the old ones. Its helpers count too, so it can be full without a client (smbd_accept_connection() and add_child_pid(),
+ * source3/smbd/server.c). */
+bool process_is_full(pid_t smbd, unsigned long limit);
 /* Sends a signal to those of this list that are proved to be below root still: who loses its parent
  * meanwhile is left to the next pass */
 void process_signal_below(const struct process *root, const struct process_list *l, int signal);

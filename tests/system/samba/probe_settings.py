@@ -9,6 +9,7 @@ it has to test everything. smbclient gets in with all of them, except for the ro
 ANY = "any"             # it depends on the machine; if smbclient gets in, there is no fault
 FAULT = "a fault"       # no user gets in, and cotdb-watch has to report that
 NOBODY = "hosts allow"  # no host is allowed
+KERBEROS = "Kerberos"   # only a member's users with a ticket would get in, so there is no fault
 
 
 def each(name, *values, word=None):
@@ -76,6 +77,8 @@ LOGINS = [
     *each("restrict anonymous", "1"),
     *each("restrict anonymous", "2", word="restrict anonymous"),
     *each("ntlm auth", "ntlmv1-permitted", "ntlmv2-only"),
+    *each("ntlm auth", "disabled", "disabled|restrict anonymous = 2", word=KERBEROS),
+    *each("realm = EXAMPLE.COM|winbind use default domain = yes|winbind offline logon = yes|winbind separator", "+"),
     *each("map to guest", "Never", "Bad User", "Bad Password"),
     *each("guest account", "daemon", "smbuser"),
     *each("kerberos method", "system keytab", "secrets and keytab",

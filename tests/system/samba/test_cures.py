@@ -70,8 +70,9 @@ def test_a_full_node_keeps_its_clients():
             other.close()
             server.communicate(timeout=30)
             c.wait("the idle address moves", lambda: places(c) == [[1], [2]], 30, 1)
-            expect_throughout(6, lambda: places(c) == [[1], [2]])
-            c.sh(1, f"sed -i '/max smbd processes/d' /etc/samba/smb.conf && {fix}")
+            c.sh(1, "sed -i '/max smbd processes/d' /etc/samba/smb.conf")      # smbd does not notice that
+            expect_throughout(20, lambda: places(c) == [[1], [2]] and failing(c, 1) == [("connect", "some")])
+            c.sh(1, fix)
             c.wait("all clients get in", lambda: len(crowd.clients) == 12, 30, 0.5)
             assert crowd.lost == 0
 

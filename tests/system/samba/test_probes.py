@@ -10,7 +10,7 @@ import pytest
 import probe_settings
 from harness import say
 from link import kept_off, where
-from probe_settings import ANY, AUDIT, FAULT, NOBODY
+from probe_settings import ANY, AUDIT, FAULT, KERBEROS, NOBODY
 from smb import Samba, smbd
 from test_admission import configure, expect_throughout
 from test_serving import facts
@@ -89,7 +89,7 @@ class PlainSmbd(Samba):
             printed, logged = self.logged(WATCH)
             test, admits = json.loads(printed), self.admits(lines)
             say(f"{lines}: {said}; {test['state']}, without {test['not_tested']}; smbclient: {admits}")
-            if word != ANY and admits == (word in (FAULT, NOBODY)):
+            if word != ANY and admits == (word in (FAULT, NOBODY, KERBEROS)):
                 yield f"smbclient {'gets' if admits else 'does not get'} in"
             if first != test:
                 yield f"the first probe gives {first}, the second {test}"
@@ -97,7 +97,8 @@ class PlainSmbd(Samba):
                 return
             if (test["state"] == "failed") != (word == FAULT) or test["state"] == "untested":
                 yield f"the probe gives {test}"
-            elif word not in (FAULT, ANY) and not (word in str(test["not_tested"]) if word else not test["not_tested"]):
+            elif word not in (FAULT, ANY, KERBEROS) and not (
+                    word in str(test["not_tested"]) if word else not test["not_tested"]):
                 yield f"not tested: {test['not_tested']}"
             if sources(logged) - usual and word != FAULT:
                 yield f"each probe logs {logged}"
@@ -138,6 +139,34 @@ def test_audit():
         assert ("connect", "ok") in operations
         c.expect([(f"{AUDIT}{'success' if result == 'ok' else 'failure'} = {name}", "full_audit")
                   for name, result in sorted(operations)])
+
+
+def test_limit_that_smbd_has_not_loaded():
+    def probe(limit):
+        c.sh(1, f"sed -i 's/max smbd processes = .*/max smbd processes = {limit}/' /run/plain/dump /etc/samba/smb.conf")
+        return json.loads(c.sh(1, WATCH))["state"]
+
+    reload = "smbcontrol $(cat /run/samba/smbd.pid) reload-config"
+    with PlainSmbd() as c:
+        c.write("max smbd processes = 1")
+        c.sh(1, START + "--max-processes=1 start")
+        assert [probe(1), probe(100), probe(0)] == ["full"] * 3
+        c.sh(1, reload)
+        c.wait("smbd has no limit", lambda: probe(0) == "ok", 20)
+        c.sh(1, f"sed -i '1a root directory = /absent' /etc/samba/smb.conf && {reload}")
+        c.wait("a connection that is closed now is a fault", lambda: probe(0) == "failed", 20)
+
+
+def test_root_directory_of_each_client():
+    """The node itself has none, so smbd closes its connections"""
+    with PlainSmbd() as c:
+        c.sh(1, "mkdir /run/jails && ln -s /run/jail /run/jails/10.77.0.254")
+        c.write("root directory = /run/jails/%I|enable core files = no")
+        c.sh(1, START + "--max-processes=1 start")      # so that a closed connection passes
+        assert c.admits("")
+        test = json.loads(c.sh(1, WATCH))
+        assert test["state"] != "failed" and "root directory" in test["not_tested"]
+        assert c.logged(WATCH)[1] == "", "it makes smbd panic, and so is not repeated"
 
 
 DENIED = "hosts deny = ALL\nhosts allow = 10.77.0.254"

@@ -8,6 +8,7 @@ from harness import cotdb_status
 from node_faults import SYSLOG_FILE, syslog_resume, syslog_stall, syslog_start
 from smb import Samba
 from smb2 import OK, Connection
+from test_probes import KEEPER, START, PlainSmbd
 from test_stalls import FLOOD
 
 ADDRESSES = "10.77.0.201", "10.77.0.202"
@@ -60,3 +61,20 @@ def test_stalled_syslog():
         syslog_resume(c, 2)
         c.wait("the keeper reports its dropped lines",
                lambda: "cotdb-smbd-keeper: log lines were dropped" in c.sh(2, "cat " + SYSLOG_FILE), 10, 0.3)
+
+
+@pytest.mark.long
+def test_samba_waits_unless_it_logs_to_a_file():
+    """As doc/limits.md says. A denial is an error, which smbd logs before it answers."""
+    with PlainSmbd() as c:
+        syslog_start(c, 1)
+        for logging, passes in ("", False), ("file", True):
+            c.write(f"logging = {logging}|hosts deny = ALL")
+            c.sh(1, START + "start")
+            syslog_stall(c, 1)
+            code, said = c.keeper(KEEPER + "--timeout=5s status")
+            assert (code == 0) == passes and ("denies" if passes else "does not answer") in said, said
+            c.sh(1, KEEPER + "--timeout=10s stop")
+            assert (c.keeper(START + "--timeout=8s start")[0] == 0) == passes
+            syslog_resume(c, 1)
+            c.sh(1, KEEPER + "stop")
