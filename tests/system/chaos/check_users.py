@@ -5,6 +5,8 @@
                    had begun before it ended
     old-password   it shows each password that was set before it began
     user-back      it has no user that was deleted before it began
+    login          after a password was set, the user logs in with that one, on whichever node; and the walk has
+                   got such a verdict if it has set MANY passwords
     id-reused      no uid is given out twice, or after a higher one
     new-sid        the server's SID never changes
 
@@ -15,6 +17,8 @@ from collections.abc import Iterator
 
 from violation import Violation
 from walk_history import NEVER, History, violation
+
+MANY = 20
 
 
 def check_lists(history: History) -> Iterator[Violation]:
@@ -32,6 +36,15 @@ def check_lists(history: History) -> Iterator[Violation]:
             if lost:
                 yield violation(kind, f"node{listing.node} lacks {len(lost)} changes, the first to {lost[0].words[0]}",
                                 listing.begin, (lost[0].begin, str(lost[0])), (listing.begin, "the list lacks that"))
+
+
+def check_logins(history: History) -> Iterator[Violation]:
+    for e in history.events["login"]:
+        if e.words[1] != "new" and history.isolated_from(e.node, e.begin) > e.end:
+            yield violation("login", f"node{e.node} has refused the new password of {e.words[0]}"
+                            + ", and taken the old one" * (e.words[1] == "old"), e.begin)
+    if len(passwords := history.events["password"]) >= MANY and not history.events["login"]:
+        yield violation("login", f"no login had a verdict after {len(passwords)} new passwords", passwords[0].begin)
 
 
 def check_ids(history: History) -> Iterator[Violation]:
@@ -54,7 +67,8 @@ def check_sids(history: History) -> Iterator[Violation]:
 
 def check(history: History) -> tuple[list[Violation], dict[str, int]]:
     """The violations, and some numbers"""
-    return [*check_lists(history), *check_ids(history), *check_sids(history)], {
+    return [*check_lists(history), *check_logins(history), *check_ids(history), *check_sids(history)], {
         "users": len(history.events["user"]), "lists": len(history.events["users"]),
         "passwords": len(history.events["password"]), "deletions": len(history.events["deleted"]),
-        "ids": len(history.events["id"]), "reads without an answer": len(history.events["unanswered"])}
+        "logins": len(history.events["login"]), "ids": len(history.events["id"]),
+        "reads without an answer": len(history.events["unanswered"])}

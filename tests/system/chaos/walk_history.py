@@ -9,13 +9,16 @@ It happened at some time from BEGIN to END, in seconds of the machine's monotoni
                                       login, open, close, echo, or leave, which ends each session. RESULT is ok,
                                       refused (a conflict), lost (no answer, and the connection is gone) or a status
     visit K NAME RESULT               a new client's attempt (walk_visitors.py); RESULT as above, or shared. NAME is
-                                      ADDRESS, ADDRESS/minor or all; K is 0 unless that is a node's own address
+                                      ADDRESS, ADDRESS/minor, ADDRESS/kerberos or all; K is 0, or has that address
+    work K ADDRESS RESULT             a write of a client that stays connected; RESULT is also out: it cannot log in
     tidied K [read] [deleted]         what a user could do to a file through node K, on the full filesystem
+    nameless 0                        the server's name was deleted from DNS, and has not come back
     address 0 ADDRESS NODE...         these nodes have the service address from now on
     health K STATUS PROBLEM...        the verdict of `cotdb health` on node K; silent if there was none
     broken K files|locks              from now on node K may refuse its files, or not see the other nodes' locks
     user K NAME                       smbpasswd has added this user on node K
     password K NAME HASH              pdbedit has given it this password; a user gets only one new password
+    login K NAME new|old|neither      afterwards, that password has let the user in on node K
     deleting K NAME, deleted K NAME   pdbedit is about to delete it, and has done so
     users K NAME:HASH...              pdbedit has listed these on node K
     id K UID                          winbindd has given out this uid on node K

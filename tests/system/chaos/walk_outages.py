@@ -2,19 +2,26 @@
 """walk_outages.py: the steps that break what smbd needs to serve a client, while the cluster itself stays healthy."""
 import contextlib
 import subprocess
+import threading
 import time
 
-from directory import DOMAIN, NSSWITCH_CONF, Directory
-from domain_faults import register_name
+from crowd import Crowd
+from directory import ADDRESS, DOMAIN, NSSWITCH_CONF, Directory
+from domain_faults import delete_name, name_ages, register_name, shift_clock
 from faults import NotNow
+from harness import base
+from node_faults import smbd_child_crash, syslog_resume, syslog_stall
 from schedule import Fault
 from walk_replicas import Undo
 from walk_storage import BACKUP, MINOR, SHARES, VOLUME, StorageAdmin
 import smbd        # of the sandbox, which harness.py knows the way to
 
 VISITOR, PASSWORD = "visitor", "Visitor-12345"
-FILLER = VOLUME + "/filler"
+FILLER, SMBD_LOG = VOLUME + "/filler", "/var/log/samba/log.smbd"
 STALLS_S = (25, 25, 25), (80, 80)       # below share_fault_delay, and above it
+MOST_PROCESSES = 20                     # of smbd; the walk's own clients need about half
+KEYTAB_CREATE = "rm -f /etc/krb5.keytab; net ads keytab create -P --option='kerberos method=system keytab'"
+VISIT_EVERY_S, NAME_BACK_S = 4, 120
 BETWEEN_STALLS_S = 17                   # enough for a node to take addresses again
 
 
@@ -29,10 +36,14 @@ def join_domain(c: Directory) -> str:
     return f"{DOMAIN}/{VISITOR}%{PASSWORD}"
 
 
+def address_of(s: Fault) -> str:
+    return smbd.ADDRESSES[int(s.dice * 1000) % 2]
+
+
 class OutageAdmin(StorageAdmin):
     def holder(self, s: Fault) -> int:
         """The node with the service address that the step's dice choose"""
-        return min(self.watch.holders.get(smbd.ADDRESSES[int(s.dice * 1000) % 2], []), default=1)
+        return min(self.watch.holders.get(address_of(s), []), default=1)
 
     def use_conf(self, k: int, text: str) -> Undo:
         undo = self.breaks(k, "smb.conf", lambda: self.write_conf(k, self.smb_conf), outlives_boot=True)
@@ -53,6 +64,90 @@ class OutageAdmin(StorageAdmin):
 
         undo = self.breaks(s.node, "nsswitch.conf", lambda: write(NSSWITCH_CONF), outlives_boot=True)
         write(NSSWITCH_CONF.replace(" winbind", ""))
+        return undo
+
+    def visit_by_kerberos(self, k: int, repair: Undo) -> Undo:
+        """The walk's other clients use NTLM. This one goes on after the repair until it gets in."""
+        def visit() -> None:
+            is_last = False
+            while not (is_last or self.ending.wait(VISIT_EVERY_S)):
+                begin, is_last = time.monotonic(), is_repaired.is_set()
+                gets_in = self.c.logs_in_by_kerberos(k)
+                self.watch.note(begin, "visit", k, self.address(k) + "/kerberos", "ok" if gets_in else "refused")
+                is_last &= gets_in
+
+        def undo() -> None:
+            is_repaired.set()
+            repair()
+
+        is_repaired = threading.Event()
+        threading.Thread(target=visit, daemon=True).start()
+        return undo
+
+    def do_clock(self, s: Fault) -> Undo:
+        undo = self.breaks(s.node, "clock", lambda: shift_clock(self.c, s.node, 0), outlives_boot=True)
+        shift_clock(self.c, s.node, 600 if s.dice < 0.5 else -600)
+        return self.visit_by_kerberos(s.node, undo)
+
+    def do_keytab(self, s: Fault) -> Undo:
+        """The machine password changes, and the admin forgets one node's keytab"""
+        others = [k for k in self.everybody() if k != s.node]
+        self.c.sh(s.node, KEYTAB_CREATE)
+        self.c.sh(others[0], "wbinfo --change-secret")
+        for k in others:
+            self.c.sh(k, KEYTAB_CREATE)
+        return self.visit_by_kerberos(s.node, self.set_everywhere(s, "kerberos method = system keytab"))
+
+    def do_dns_name(self, s: Fault) -> Undo:
+        """As by scavenging. It is cotdb that has to undo this."""
+        def await_name() -> None:
+            try:
+                base.until(lambda: name_ages(self.c), NAME_BACK_S, "name", VISIT_EVERY_S)
+            except TimeoutError:
+                self.watch.note(time.monotonic(), "nameless", 0)
+
+        delete_name(self.c)
+        return await_name
+
+    # ---- smbd ---------------------------------------------------------------------------------------
+
+    def set_everywhere(self, s: Fault, lines: str) -> Undo:
+        text = self.smb_conf.replace("[global]\n", f"[global]\n{lines}\n", 1)
+        return self.everywhere(s, lambda one: self.use_conf(one.node, text))
+
+    def do_smbd_full(self, s: Fault) -> Undo:
+        """More clients want a service address than its node may have, and they would follow it"""
+        with contextlib.ExitStack() as undo:
+            undo.callback(self.set_everywhere(s, f"max smbd processes = {MOST_PROCESSES}"))
+            undo.enter_context(Crowd(self.c, address_of(s), MOST_PROCESSES, self.login))
+            return undo.pop_all().close
+
+    def do_probes_refused(self, s: Fault) -> Undo:
+        """Only the clients are allowed, and not the node itself"""
+        return self.set_everywhere(s, f"hosts deny = ALL\nhosts allow = {ADDRESS}")
+
+    def do_smbd_start_hangs(self, s: Fault) -> Undo:
+        """smbd dies, and its successor waits for a reader of its log"""
+        def repair() -> None:
+            self.run(s.node, f"exec 3<>{SMBD_LOG}; rm {SMBD_LOG}; setsid timeout 60 cat <&3 >/dev/null 2>&1 &")
+
+        undo = self.breaks(s.node, "log of smbd", repair, outlives_boot=True)
+        self.run(s.node, f"mv {SMBD_LOG} {SMBD_LOG}.old; mkfifo {SMBD_LOG} && kill -KILL $(cat /run/samba/smbd.pid)")
+        return undo
+
+    def do_smbd_crash(self, s: Fault) -> None:
+        """Of a process that has none of the walk's clients"""
+        smbd_child_crash(self.c, s.node)
+
+    def do_syslog_stalled(self, s: Fault) -> Undo:
+        """cotdb has much to log meanwhile"""
+        def repair() -> None:
+            syslog_resume(self.c, s.node)
+            self.run(s.node, "ctdb setdebug NOTICE")
+
+        undo = self.breaks(s.node, "syslog", repair)
+        syslog_stall(self.c, s.node)
+        self.run(s.node, "ctdb setdebug DEBUG")
         return undo
 
     # ---- VFS modules --------------------------------------------------------------------------------

@@ -205,4 +205,5 @@ def check(path):
     for v in violations:
         v.text += f" ({v.at / 1e9 - wholes[0]:.0f} s into the walk)"
     return seeded.tell(violations, history.story(), always=(
-        "spared", "needless", "overdone", "restarted", "blamed", "unnoticed", "uprooted", "hasty", "twice", "stranded"))
+        "spared", "needless", "overdone", "restarted", "blamed", "unnoticed", "uprooted", "hasty", "twice", "stranded",
+        "cut-off", "nowhere", "login"))

@@ -5,7 +5,7 @@ A walk is a row of rounds. In a round the admin makes some *settings*; then he *
 those that the settings are meant for; each step is undone after its time, in whatever order that gives. Then he puts
 everything back, and the cluster has to become whole. Some rounds have an *opening* before all that, which leaves nodes
 with old replicas, and some only *break* a mount, a disk or an smb.conf. Between these rounds come the *outages*, each
-alone in its round. They are dealt like cards, so that the first 23 rounds have every kind. What each step is:
+alone in its round. They are dealt like cards, so that an hour's walk meets every kind. What each step is:
 walk_admin.py, walk_replicas.py, walk_storage.py, walk_outages.py and faults.py."""
 import collections, itertools, random
 
@@ -64,14 +64,18 @@ OPENINGS = {            # of 100 other rounds, so many begin with this; it needs
     "old-disk": Kind(3, 0.5, 5, OWN, True), "old-disk-alone": Kind(3, 1, 15, ANY, True),
 }
 DOMAIN_OUTAGES = {
-    "controller-silent": Kind(1, 48, 60, NONE, False), "controller-cut": Kind(1, 48, 60, NONE, True),
-    "nss": Kind(1, 48, 60, NONE, True),
+    "controller-silent": Kind(1, 48, 60, NONE, False), "controller-cut": Kind(1, 48, 100, NONE, True),
+    "nss": Kind(1, 48, 60, NONE, True), "clock": Kind(1, 48, 100, NONE, True), "keytab": Kind(1, 48, 60, NONE, True),
+    "dns-name": Kind(1, 20, 30, NONE, False),
 }
 OUTAGES = DOMAIN_OUTAGES | {        # their node is chosen when they begin: one that has a service address
-    "module": Kind(1, 48, 60, NONE, True), "every-module": Kind(1, 48, 60, NONE, False),
+    "module": Kind(1, 48, 100, NONE, True), "every-module": Kind(1, 48, 60, NONE, False),
     "other-mount-stalled": Kind(1, 48, 60, NONE, True), "unfiltered-mount-stalled": Kind(1, 48, 60, NONE, True),
     "minor-stalled": Kind(1, 75, 90, NONE, True), "minor-stalls-again": Kind(1, 0, 0, NONE, False),
     "both-mounts-dead": Kind(1, 48, 60, NONE, True), "shares-full": Kind(1, 48, 60, NONE, False),
+    "smbd-full": Kind(1, 85, 95, NONE, True), "probes-refused": Kind(1, 40, 50, NONE, False),
+    "smbd-start-hangs": Kind(1, 40, 50, OWN, True), "smbd-crash": Kind(1, 0, 0, NONE, True),
+    "syslog-stalled": Kind(1, 30, 40, NONE, True),
 }
 SERVICE_BREAKS = SHARE_BREAKS | OUTAGES     # they leave corosync, Pacemaker and the engines alone
 KINDS = {**SETTINGS, **ACTS, **FAULTS, **BREAKS, **ALONE, **OPENINGS, **OUTAGES}

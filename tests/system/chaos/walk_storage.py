@@ -15,6 +15,7 @@ from collections.abc import Callable
 
 from faults import FILLER, RUN_S, NotNow
 from harness import Cluster, base
+from node_faults import SYSLOG_FILE, syslog_start
 from schedule import Fault
 from walk_replicas import ReplicaAdmin, Undo
 from walk_watch import Watch
@@ -86,7 +87,7 @@ class StorageAdmin(ReplicaAdmin):
         self.mounted: dict[int, int] = {}                   # node: the boot in which that was last done
         self.mounting = threading.RLock()
         self.unfiltered_conf = self.run(1, "cat " + SMB_CONF).replace("path = /clusterfs/", f"path = {MOUNT}/") \
-            .replace("[global]\n", "[global]\n" + FILE_IDS, 1) + MINOR_CONF
+            .replace("[global]\n", "[global]\nlogging = file\n" + FILE_IDS, 1) + MINOR_CONF
         self.smb_conf = with_mount_lists(self.unfiltered_conf)
         for k in self.everybody():
             self.mount_at_boot(k)
@@ -98,6 +99,11 @@ class StorageAdmin(ReplicaAdmin):
         with self.mounting:
             node = self.c.node(k)
             if node["state"] == "on" and self.mounted.get(k) != node["boots"]:
+                try:
+                    syslog_start(self.c, k)
+                except (SystemExit, OSError, subprocess.SubprocessError) as e:
+                    raise NotNow(f"no syslog daemon on node{k}: {e}")
+                self.run(k, f"ln -sfr {SYSLOG_FILE} /var/log/cotdb.log")
                 self.run(k, f"mountpoint -q {VOLUME} || mount -o X-mount.mkdir {self.device} {VOLUME} && "
                             f"cd {VOLUME} && mkdir -p -m 777 {' '.join(smbd.SHARES)}")
                 for mount in SHARES, MINOR:

@@ -7,6 +7,8 @@ import random
 import threading
 import time
 
+from samba import credentials
+
 from faults import Faults, NotNow
 from walk_watch import Watch
 import smbd        # of the sandbox, which harness.py knows the way to
@@ -14,6 +16,12 @@ import smbd        # of the sandbox, which harness.py knows the way to
 EVERY_S, FIRST_UID = 4, 20000
 AHEAD = 100             # so many Unix accounts are made before they are needed, also for a node that is away then
 BOUNDED = "timeout -s KILL 8"
+
+
+def nt_hash(password: str) -> str:
+    user = credentials.Credentials()
+    user.set_password(password)
+    return user.get_nt_hash().hex().upper()
 
 
 class Users(threading.Thread):
@@ -51,10 +59,25 @@ class Users(threading.Thread):
         with contextlib.suppress(IndexError):
             uid, begin = (self.repeats or self.unchanged).pop(), time.monotonic()
             try:
-                self.nodes.run(k, f"{BOUNDED} pdbedit -u user{uid} --set-nt-hash {uid:032X}")
-                self.watch.note(begin, "password", k, f"user{uid}", f"{uid:032X}")
+                self.nodes.run(k, f"{BOUNDED} pdbedit -u user{uid} --set-nt-hash {nt_hash(f'new{uid}')}")
+                self.watch.note(begin, "password", k, f"user{uid}", nt_hash(f"new{uid}"))
             except NotNow:
                 self.repeats.append(uid)
+            else:
+                self.log_in(self.dice.choice(self.nodes.everybody()), uid)
+
+    def log_in(self, k: int, uid: int) -> None:
+        """Only once the change is answered: Samba undoes one that a failed login overlaps (doc/limits.md). A node that
+        gives no verdict on a password violates nothing."""
+        begin = time.monotonic()
+        for name, password in ("new", f"new{uid}"), ("old", "secret"):
+            try:
+                self.nodes.run(k, f"{BOUNDED} smbclient -U CLUSTER/user{uid}%{password} //127.0.0.1/IPC$ -c exit")
+                return self.watch.note(begin, "login", k, f"user{uid}", name)
+            except NotNow as e:
+                if "NT_STATUS_LOGON_FAILURE" not in str(e):
+                    return
+        self.watch.note(begin, "login", k, f"user{uid}", "neither")
 
     def delete(self, k: int) -> None:
         with contextlib.suppress(IndexError, NotNow):

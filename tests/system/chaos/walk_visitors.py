@@ -4,7 +4,10 @@
 It runs on the nodes' network until its input ends. A client that stays connected notices neither a wrong smb.conf nor a
 lost address. So each address has a visitor, which logs in, adds a block to a file, and goes. Each node has another for
 the minor share. One more visitor, `all`, opens a file without sharing on all nodes at once, and fails if two of them
-allow that."""
+allow that.
+
+Each address also has a resident, which stays connected and writes. Those at the nodes' own addresses show whether a
+client could have gone on working there."""
 import contextlib, functools, itertools, os, sys, threading, time
 from collections.abc import Callable, Iterator
 
@@ -38,15 +41,37 @@ def open_everywhere(login: list[str], addresses: list[str]) -> str:
     return "shared" if granted > 1 else "ok"
 
 
+class Resident:
+    def __init__(self, login: str, address: str) -> None:
+        self.login, self.address, self.handle = login, address, b""
+        self.smb: smb3.Connection | None = None
+
+    def work(self) -> str:
+        try:
+            if not self.smb:
+                self.smb, self.handle = smb3.logged_in(lambda: smb3.Connection(self.address), self.login, SHARE), b""
+            if not self.smb:
+                return "out"
+            status, self.handle = (0, self.handle) if self.handle else \
+                self.smb.open("resident-" + self.address, smb3.SHARE_ALL)
+            result = f"{status:#x}" if (status := status or self.smb.write(self.handle, 0, b"r")) else "ok"
+        except OSError:
+            result = "lost"
+        if result != "ok" and self.smb:
+            self.smb.socket.close()
+            self.smb = None
+        return result
+
+
 class Visitor(threading.Thread):
-    def __init__(self, history: int, k: int, name: str, visit: Callable[[], str]) -> None:
+    def __init__(self, history: int, k: int, name: str, visit: Callable[[], str], what: str = "visit") -> None:
         super().__init__(name=name, daemon=True)
-        self.history, self.k, self.visit, self.begin = history, k, visit, None
+        self.history, self.k, self.visit, self.what, self.begin = history, k, visit, what, None
 
     def note(self, result: str) -> None:
         begin, self.begin = self.begin, None
         if begin:
-            line = f"{begin:.4f} {time.monotonic():.4f} visit {self.k} {self.name} {result}\n"
+            line = f"{begin:.4f} {time.monotonic():.4f} {self.what} {self.k} {self.name} {result}\n"
             os.write(self.history, line.encode())
 
     def run(self) -> None:
@@ -64,6 +89,8 @@ def main(path: str, credentials: str, of_nodes: str, public: str) -> None:
                         functools.partial(write_file, login, address, share, itertools.count(0, BLOCK_BYTES)))
                 for k, address, share in places]
     visitors.append(Visitor(history, 0, "all", functools.partial(open_everywhere, login, nodes)))
+    visitors += [Visitor(history, k, address, Resident(credentials, address).work, "work")
+                 for k, address, share in places if share == SHARE]
     for visitor in visitors:
         visitor.start()
     sys.stdin.read()

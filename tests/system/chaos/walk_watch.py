@@ -96,8 +96,11 @@ class Watch(threading.Thread):
         for e in map(event_of, self.clients.read().splitlines()):
             if e.what == "smb" and e.words[1] != "login" and e.words[3] in ("ok", "refused"):
                 self.served[e.words[0].partition(".")[0]] = e.begin
-            elif e.what == "visit" and (e.words[1] == "ok" or "visitor:" + e.words[0] not in self.served):
-                self.served["visitor:" + e.words[0]] = e.begin
+            elif e.what == "visit" and e.words[0].endswith("/kerberos") and e.words[1] == "ok":
+                self.served.pop("visit:" + e.words[0], None)        # it comes only during some steps
+            elif e.what in ("visit", "work"):
+                if e.words[1] == "ok" or f"{e.what}:{e.words[0]}" not in self.served:
+                    self.served[f"{e.what}:{e.words[0]}"] = e.begin
 
     def run(self):
         since, is_last = time.monotonic(), False
