@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What the setup of release 0.5 has made is upgraded under a client, loses its lists of mounts, and is taken back."""
 import os
+import re
 import shlex
 import sys
 
@@ -10,8 +11,8 @@ import release
 
 sys.path.insert(0, release.HERE + "/../samba")
 from operating import client, engines, places                                   # noqa: E402
-from setting_up import TAKE_OVER, answer, begin, password_set, prepare_by_hand, smbd, undo, wait_problems, \
-    write                                                                       # noqa: E402
+from setting_up import TAKE_OVER, answer, begin, expect_no_finding, password_set, prepare_by_hand, smbd, undo, \
+    wait_problems, write                                                        # noqa: E402
 from smb import Samba                                                           # noqa: E402
 from test_mount_list import lock_holds, mount                                   # noqa: E402
 from test_setup_0_4 import upgrade                                              # noqa: E402
@@ -77,6 +78,8 @@ def test_there_and_back(cluster, monkeypatch):
             c.sh(k, f"umount --lazy /clusterfs/share/{name}")
 
     unmount("first")
+    with open(os.path.dirname(__file__) + "/../../../doc/operations.md") as page:
+        c.sh(1, re.search("`(crm configure order o_ips_start .*?)`", page.read())[1])
     install(old)
     assert new_mount_holds_locks(c, "back") and not holder.lock(0), "it has kept its lock"
     unmount("back")
@@ -84,8 +87,10 @@ def test_there_and_back(cluster, monkeypatch):
     # The setup of 0.5 writes its lists again, and they are not taken for the admin's
     c.wait("0.5 writes lists", lambda: answer(c, 1, "cotdb setup --yes") and lists(c) == 2, 60, 2)
     install(new)
+    c.delete("o_ips_start")
     answer(c, 1, "cotdb setup --yes")
     assert lists(c) == 0
+    expect_no_finding(c, 1)
     holder.disconnect()
 
     c.sh(1, "smbpasswd -x intern")
