@@ -92,12 +92,12 @@ def check_new_release(c):
     plan = cotdb(c, 1, "rolling-restart --yes", 1)["samba"]
     assert (plan["way"], plan["also_stops"]) == ("new-release", ["p_needy"])
     c.delete("o_needy", wait=True)
-    before = settings(c)
+    before = settings(c), starts(c, "p_ip")
     c.sh(1, f"""setsid cotdb {RESTART} >/run/said &
         until grep -q 'All nodes: restarting' /run/said; do kill -0 $! || exit; sleep 0.1; done
         kill -KILL -$! && ! wait $! && {SETTLE}""", 300)
     c.sh(1, "ctdb attach old.tdb")
-    assert not c.readkey(1, "old.tdb", "key") and settings(c) == before
+    assert not c.readkey(1, "old.tdb", "key") and (settings(c), starts(c, "p_ip")) == before
 
 
 def check_cotdb_too(c):
