@@ -135,7 +135,7 @@ static char *peer_attribute(const struct setup *s)
 	return attribute;
 }
 
-enum replicas { REPLICAS_IDLE, REPLICAS_DOUBTFUL, REPLICAS_NEWEST };
+enum replicas { REPLICAS_IDLE, REPLICAS_DOUBTFUL, REPLICAS_NEWEST, REPLICAS_NO_ANSWER };
 
 static enum replicas replicas_by_status(json *status)
 {
@@ -164,8 +164,11 @@ static enum replicas replicas_of(const struct setup *s, const struct picture *pi
 			return replicas_by_status(n->status);
 	if (picture->own != NULL || !is_started_elsewhere(s, name))
 		return REPLICAS_IDLE;
-	status = texts_have(&s->reached, name) ? peers_ask(name, "cotdb status --json") : NULL;
-	replicas = replicas_by_status(status);
+	if (!texts_have(&s->reached, name))
+		return REPLICAS_DOUBTFUL;
+	status = peers_ask(name, "cotdb status --json");
+	replicas =
+	    field(status, "databases") != NULL ? replicas_by_status(status) : REPLICAS_NO_ANSWER;
 	json_object_put(status);
 	return replicas;
 }
@@ -184,30 +187,42 @@ void undo_server_warn(struct setup *s)
 /* If cotdb is active nowhere, an interrupted --undo may have stopped it, and its attributes stay */
 int undo_server_begin(struct setup *s)
 {
+	enum replicas *replicas = calloc(s->servers.n + 1, sizeof(*replicas));
 	char *theirs = peer_attribute(s);
 	struct tool brief = *s->t;
 	bool is_any_active = false;
 	struct picture picture;
 	int code = 0;
 
+	if (replicas == NULL)
+		abort();
 	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
 	picture_make(&picture, s->stage == SETUP_DONE ? picture_gather(&brief, false)
 						      : json_object_new_object());
-	for (size_t i = 0; s->stage == SETUP_DONE && i < s->servers.n; i++)
-		is_any_active |= replicas_of(s, &picture, s->servers.text[i]) != REPLICAS_IDLE;
+	for (size_t i = 0; code == 0 && s->stage == SETUP_DONE && i < s->servers.n; i++) {
+		replicas[i] = replicas_of(s, &picture, s->servers.text[i]);
+		is_any_active |= replicas[i] != REPLICAS_IDLE;
+		if (replicas[i] == REPLICAS_NO_ANSWER)
+			code =
+			    tool_fail(s->t, TOOL_EXIT_FAILED,
+				      "nothing was changed: cotdb does not answer on %s; run this "
+				      "command again, or put that node on standby first",
+				      s->servers.text[i]);
+	}
 	for (size_t i = 0; code == 0 && s->stage != SETUP_NEW && i < s->servers.n; i++) {
 		const char *node = s->servers.text[i], *now = attribute_of(s, node);
 		const char *value = s->stage == SETUP_HELD ? UNSERVED : OUTDATED;
 
 		if (strcmp(node, s->node) == 0 && s->is_cotdb_active && s->stage == SETUP_DONE)
 			value = own_attribute(s);
-		else if (is_any_active && replicas_of(s, &picture, node) == REPLICAS_NEWEST)
+		else if (replicas[i] == REPLICAS_NEWEST)
 			value = theirs;
 		if (is_any_active || now == NULL || text_is(now, UNSERVED))
 			code = attribute_set(s, node, value);
 	}
 	picture_end(&picture);
 	free(theirs);
+	free(replicas);
 	return code;
 }
 
