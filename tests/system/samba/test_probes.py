@@ -166,7 +166,9 @@ def test_root_directory_of_each_client():
         assert c.admits("")
         test = json.loads(c.sh(1, WATCH))
         assert test["state"] != "failed" and "root directory" in test["not_tested"]
-        assert c.logged(WATCH)[1] == "", "it makes smbd panic, and so is not repeated"
+        # smbd logs this before it closes the connection, and the rest of its panic at any time afterwards
+        cause = "Failed to ch"
+        assert cause in c.sh(1, LOG) and cause not in c.logged(WATCH)[1], "it makes smbd panic, and so is not repeated"
 
 
 DENIED = "hosts deny = ALL\nhosts allow = 10.77.0.254"
