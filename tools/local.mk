@@ -33,6 +33,7 @@ include tools/layout/local.mk
 include tools/smb_conf/local.mk
 include tools/cotdb/local.mk
 include tools/cotdb/report/local.mk
+include tools/change/local.mk
 include tools/check/local.mk
 include tools/migrate/local.mk
 include tools/operate/local.mk

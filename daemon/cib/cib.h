@@ -232,7 +232,7 @@ struct cib_history cib_last_history(const struct cib_node *node, const struct ci
 #define CIB_STANDBY_WORD "cotdb-standby"
 #define CIB_LEAVING	 "cotdb-leaving"
 #define CIB_BAN_ID	 "cotdb-ban-"
-#define CIB_HOLD_ID	 "cotdb-temporary-" /* lasts as long as a command (tools/operate/hold.c) */
+#define CIB_HOLD_ID	 "cotdb-temporary-" /* lasts as long as a command (tools/change/hold.c) */
 struct cib_standby {
 	enum standby is;
 	enum cib_hands_off hands_off;	       /* of cotdb there */

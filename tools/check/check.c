@@ -97,6 +97,17 @@ static void print_json(const struct cib_findings *f, const struct cib_corosync *
 	(void)json_print(out, o, JSON_ON_LINES);
 }
 
+int check_configuration(const struct cib *cib, struct cib_corosync *corosync, const char *schema,
+			bool is_live, struct cib_findings *f)
+{
+	if (corosync->is_known)
+		cib_corosync_addresses(corosync);
+	cib_check(cib, corosync, NULL, f);
+	if (is_live)
+		check_systemd(cib, CHECK_SYSTEMD, corosync->own_nodeid, f);
+	return cib_schema_check(cib, schema, f);
+}
+
 int check_run(struct tool *t, const char *cib_file)
 {
 	const char *schema =
@@ -116,9 +127,7 @@ int check_run(struct tool *t, const char *cib_file)
 		return tool_fail(t, TOOL_EXIT_UNREADABLE, "%s", error);
 	if (has_corosync && cib_corosync_read(&corosync) != 0 && !is_quiet)
 		fprintf(stderr, "cotdb: corosync does not answer; checking only the CIB\n");
-	if (corosync.is_known)
-		cib_corosync_addresses(&corosync);
-	cib_check(cib, &corosync, NULL, &f);
+	rc = check_configuration(cib, &corosync, schema, cib_file == NULL, &f);
 	tool_default_timeout(t, SIMULATION_MS);
 	check_failover(cib, &corosync, -1, t->timeout_ms, &f);
 	if (cib_file == NULL) {
@@ -128,9 +137,7 @@ int check_run(struct tool *t, const char *cib_file)
 		json_object_put(statuses);
 		check_smbd(cib, true, t->has_timeout ? t->timeout_ms : CHECK_SAMBA_MS,
 			   corosync.own_nodeid, &f);
-		check_systemd(cib, CHECK_SYSTEMD, corosync.own_nodeid, &f);
 	}
-	rc = cib_schema_check(cib, schema, &f);
 	if (rc != 0)
 		fprintf(stderr, "cotdb: cannot use the schema %s: %s\n", schema, strerror(-rc));
 	if (f.n > 0)

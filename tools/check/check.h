@@ -33,6 +33,10 @@ void check_in_force(const struct cib *cib, struct json_object *statuses, struct 
  * folder: that of its configuration, /etc/systemd/system */
 void check_systemd(const struct cib *cib, const char *folder, uint32_t nodeid,
 		   struct cib_findings *f);
+/* The rules that every caller applies, because they wait for no other program. is_live: the CIB is this node's.
+ * Returns 0, or -errno if the schema cannot be used. */
+int check_configuration(const struct cib *cib, struct cib_corosync *corosync, const char *schema,
+			bool is_live, struct cib_findings *f);
 /* Reads, checks, prints; the exit code, which warnings leave 0. cib_file: "-" is standard input; NULL: the running
  * cluster's */
 int check_run(struct tool *t, const char *cib_file);

@@ -6,7 +6,7 @@
 #include <libxml/hash.h>
 #include "daemon/cib/cib_xml.h"
 #include "findings.h"
-#include "scheduler.h"
+#include "transition.h"
 
 /* The attribute of an element in the model that is part of an obstacle: that obstacle's index */
 #define OBSTACLE_MARK "cotdb-obstacle"
@@ -42,12 +42,6 @@ struct loss {
 	bool *is_gone;	 /* by primitive: it has failed, or runs only where such a one does */
 	bool *is_down;	 /* by primitive */
 	bool *is_served; /* buffer for a trial's result */
-};
-
-/* The scheduler's answer */
-struct transition {
-	xmlDoc *graph;
-	xmlHashTable *actions; /* by operation, primitive and node */
 };
 
 /* Maximum number of transitions to follow. A real cluster needs several when stickiness or a node attribute changes on
@@ -143,15 +137,6 @@ bool model_try(struct simulation *s, const struct loss *l);
 /* ---- failover_status.c; root is a model's ---- */
 
 void status_set_up(xmlNode *state, bool is_up);
-/* The caller ends *t, also after a failure */
-bool transition_ask(xmlDoc *model, uint64_t deadline_ms, struct transition *t,
-		    char error[SCHEDULER_ERROR_SIZE]);
-void transition_end(struct transition *t);
-/* A NULL node stands for any */
-bool transition_has(const struct transition *t, const char *operation, const char *id,
-		    const char *node);
-/* Whether the transition starts, stops, promotes or demotes anything, other than by a restart in place */
-bool transition_moves(const struct transition *t);
 /* Records that all actions of the transition have succeeded */
 void transition_apply(const struct transition *t, xmlNode *root);
 /* Removes the node attribute which says that smbd runs there */
@@ -159,17 +144,6 @@ void status_lose_smbd(xmlNode *root, const struct cib_primitive *smbd, const str
 /* Records that p cannot start on that node; cib was read from root */
 void status_fail(const struct cib *cib, xmlNode *root, const struct cib_primitive *p,
 		 const struct cib_node *node);
-
-/* The actions of a transition that are elements of that name; NULL: all */
-#define FOR_EACH_ACTION(op, t, element)                                                            \
-	FOR_EACH_CHILD (synapse, xmlDocGetRootElement((t)->graph), "synapse")                      \
-		FOR_EACH_CHILD (op, child_of(synapse, "action_set"), element)
-
-/* The primitive that an <rsc_op> is about. An instance of a clone may have ":0" and the like behind its id. */
-struct action_id {
-	char text[CIB_NAME_SIZE];
-};
-struct action_id action_id(const xmlNode *op);
 
 /* ---- failover.c ---- */
 

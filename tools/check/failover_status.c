@@ -13,15 +13,7 @@
 #include "daemon/cib/cib_operation.h"
 #include "tools/common/text_list.h"
 
-#define ANY_NODE       "#any"
 #define SCORE_INFINITY 1000000
-
-static bool has_value(const xmlNode *n, const char *name, const char *value)
-{
-	const char *is = attr_of(n, name);
-
-	return is != NULL && value != NULL && strcmp(is, value) == 0;
-}
 
 static void number_set(xmlNode *n, const char *name, long value)
 {
@@ -45,7 +37,7 @@ void status_set_up(xmlNode *state, bool is_up)
 static xmlNode *state_named(const xmlNode *root, const char *node)
 {
 	FOR_EACH_CHILD (state, child_of(root, "status"), "node_state") {
-		if (has_value(state, "uname", node))
+		if (attr_is(state, "uname", node))
 			return state;
 	}
 	return NULL;
@@ -71,7 +63,7 @@ static void smbd_announce(xmlNode *state, const char *id, bool runs)
 	FOR_EACH_CHILD (set, child_of(state, "transient_attributes"), "instance_attributes") {
 		for (xmlNode *v = child_of(set, "nvpair"), *next; v != NULL; v = next) {
 			next = next_of(v->next, "nvpair");
-			if (has_value(v, "name", name))
+			if (attr_is(v, "name", name))
 				element_remove(v);
 		}
 	}
@@ -165,82 +157,18 @@ void status_fail(const struct cib *cib, xmlNode *root, const struct cib_primitiv
 
 /* ---- transitions ---- */
 
-struct action_id action_id(const xmlNode *op)
-{
-	const xmlNode *primitive = child_of(op, "primitive");
-	const char *id = primitive != NULL ? attr_of(primitive, "id") : NULL;
-	struct action_id name = { "" };
-
-	if (id != NULL)
-		(void)snprintf(name.text, sizeof(name.text), "%.*s", (int)strcspn(id, ":"), id);
-	return name;
-}
-
-/* A live migration counts as the start on its target; its source has a stop */
-static const char *operation_of(const xmlNode *op)
-{
-	return has_value(op, "operation", "migrate_from") ? "start" : attr_of(op, "operation");
-}
-
-bool transition_ask(xmlDoc *model, uint64_t deadline_ms, struct transition *t,
-		    char error[SCHEDULER_ERROR_SIZE])
-{
-	(void)snprintf(error, SCHEDULER_ERROR_SIZE, "out of memory");
-	t->actions = xmlHashCreate(256);
-	t->graph = t->actions != NULL ? scheduler_ask(model, deadline_ms, error) : NULL;
-	FOR_EACH_ACTION (op, t, "rsc_op") {
-		const xmlChar *operation = BAD_CAST operation_of(op);
-		struct action_id id = action_id(op);
-
-		(void)xmlHashAddEntry3(t->actions, operation, BAD_CAST id.text,
-				       BAD_CAST attr_of(op, "on_node"), op);
-		(void)xmlHashAddEntry3(t->actions, operation, BAD_CAST id.text, BAD_CAST ANY_NODE,
-				       op);
-	}
-	return t->graph != NULL;
-}
-
-void transition_end(struct transition *t)
-{
-	xmlHashFree(t->actions, NULL);
-	xmlFreeDoc(t->graph);
-	*t = (struct transition){ NULL, NULL };
-}
-
-bool transition_has(const struct transition *t, const char *operation, const char *id,
-		    const char *node)
-{
-	return xmlHashLookup3(t->actions, BAD_CAST operation, BAD_CAST id,
-			      BAD_CAST(node != NULL ? node : ANY_NODE)) != NULL;
-}
-
-bool transition_moves(const struct transition *t)
-{
-	FOR_EACH_ACTION (op, t, "rsc_op") {
-		const char *node = attr_of(op, "on_node");
-		struct action_id id = action_id(op);
-
-		if (transition_has(t, "start", id.text, node) !=
-			transition_has(t, "stop", id.text, node) ||
-		    transition_has(t, "promote", id.text, node) !=
-			transition_has(t, "demote", id.text, node))
-			return true;
-	}
-	return false;
-}
-
 /* Whether no other action of the resource on that node follows it. Recurring monitors do not count. */
 static bool is_last(const struct transition *t, const xmlNode *op)
 {
 	static const char *const latest_first[] = { "promote", "start", "stop", "demote" };
-	const char *key = attr_of(op, "operation_key"), *operation = operation_of(op);
+	const char *key = attr_of(op, "operation_key"), *operation = action_operation(op);
 	struct action_id id = action_id(op);
 
 	for (size_t i = 0; i < sizeof(latest_first) / sizeof(latest_first[0]); i++) {
 		if (transition_has(t, latest_first[i], id.text, attr_of(op, "on_node")))
 			return operation != NULL && strcmp(operation, latest_first[i]) == 0;
 	}
-	return has_value(op, "operation", "monitor") && key != NULL && strrchr(key, '_') != NULL &&
+	return attr_is(op, "operation", "monitor") && key != NULL && strrchr(key, '_') != NULL &&
 	       strcmp(strrchr(key, '_'), "_0") == 0;
 }
 
@@ -250,7 +178,7 @@ static xmlNode *history_get(xmlNode *state, const xmlNode *primitive)
 	xmlNode *all = child_get(child_get(state, "lrm"), "lrm_resources"), *resource;
 
 	FOR_EACH_CHILD (r, all, "lrm_resource") {
-		if (has_value(r, "id", attr_of(primitive, "id")))
+		if (attr_is(r, "id", attr_of(primitive, "id")))
 			return r;
 	}
 	resource = element_add(all, "lrm_resource");
@@ -264,11 +192,11 @@ static xmlNode *history_get(xmlNode *state, const xmlNode *primitive)
 static void action_apply(xmlNode *state, const xmlNode *op)
 {
 	const xmlNode *primitive = child_of(op, "primitive");
-	const char *operation = operation_of(op);
+	const char *operation = action_operation(op);
 	int code = strcmp(operation, "monitor") == 0 ? OCF_NOT_RUNNING : OCF_OK;
 
 	history_add(history_get(state, primitive), operation, code, code);
-	if (has_value(primitive, "provider", "cotdb") && has_value(primitive, "type", "smbd"))
+	if (attr_is(primitive, "provider", "cotdb") && attr_is(primitive, "type", "smbd"))
 		smbd_announce(state, action_id(op).text, strcmp(operation, "start") == 0);
 }
 
@@ -281,8 +209,7 @@ void transition_apply(const struct transition *t, xmlNode *root)
 			continue;
 		if (is_element(op, "rsc_op") && action_id(op).text[0] != '\0' && is_last(t, op)) {
 			action_apply(state, op);
-		} else if (has_value(op, "operation", "stonith") &&
-			   child_of(op, "downed") != NULL) {
+		} else if (attr_is(op, "operation", "stonith") && child_of(op, "downed") != NULL) {
 			while (state->children != NULL)
 				element_remove(state->children);
 			status_set_up(state, false);

@@ -43,6 +43,7 @@ libcheck_a_SOURCES = \
 	tools/check/survey_pacemaker.c \
 	tools/check/systemd.c \
 	tools/check/takeover.c \
+	tools/check/transition.c tools/check/transition.h \
 	tools/check/votes.c tools/check/votes.h
 
 # cotdb check

@@ -76,12 +76,9 @@ int check_findings(void)
 		free(input);
 		return TOOL_EXIT_UNREADABLE;
 	}
-	if (cib_corosync_read(&corosync) == 0)
-		cib_corosync_addresses(&corosync);
-	cib_check(cib, &corosync, NULL, &f);
+	(void)cib_corosync_read(&corosync);
+	(void)check_configuration(cib, &corosync, CHECK_SCHEMA, true, &f);
 	check_failover(cib, &corosync, memory_fd, SIMULATION_MS, &f);
-	(void)cib_schema_check(cib, CHECK_SCHEMA, &f);
-	check_systemd(cib, CHECK_SYSTEMD, corosync.own_nodeid, &f);
 	check_smbd_after(cib, &run, build, corosync.own_nodeid, &f);
 	to = json_object_new_object();
 	json_object_object_add(to, "smbd_build", build);

@@ -53,13 +53,9 @@ static json *corosync_json(const struct cib_corosync *c)
 static void own_findings_print(const struct cib *cib, struct cib_corosync *corosync, bool is_live,
 			       struct cib_findings *f)
 {
-	if (corosync->is_known)
-		cib_corosync_addresses(corosync);
-	cib_check(cib, corosync, NULL, f);
-	(void)cib_schema_check(cib, CHECK_SCHEMA, f);
+	(void)check_configuration(cib, corosync, CHECK_SCHEMA, is_live, f);
 	if (is_live) {
 		check_space(cib, corosync->own_nodeid, f);
-		check_systemd(cib, CHECK_SYSTEMD, corosync->own_nodeid, f);
 		line_print("findings", check_findings_json(f, corosync));
 		check_smbd(cib, false, CHECK_SAMBA_MS, corosync->own_nodeid, f);
 		line_print("findings", check_findings_json(f, corosync));

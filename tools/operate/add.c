@@ -1,18 +1,11 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/*
- * add.c: cotdb addresses add. If a new address does not start, or a server has no link for it, all are removed again.
- *
- * The report's "addresses" is the plan.
- */
+/* add.c: cotdb addresses add. The report's "addresses" is the plan. */
 #include "config.h"
-#include "address_config.h"
+#include "operate.h"
 
 #include <ctype.h>
 #include <stdlib.h>
-#include "lib/monotonic.h"
 #include "tools/common/service_address.h"
-
-#define LINKS_MS 10000U /* for the daemons to learn of a new address */
 
 /* ---- the addresses ---- */
 
@@ -47,15 +40,6 @@ static const char *neighbour_follow(const struct cluster_state *state, struct se
 	return NULL;
 }
 
-static const struct cib_primitive *resource_of(const struct cib *cib,
-					       const struct service_address *a)
-{
-	FOR_EACH_PRIMITIVE (p, cib)
-		if (cib_address_param(p) != NULL && service_address_is(a, address_of(p)))
-			return p;
-	return NULL;
-}
-
 /* Leaves only the new addresses in the list */
 static int addresses_check(struct operation *o, struct service_addresses *all)
 {
@@ -64,7 +48,7 @@ static int addresses_check(struct operation *o, struct service_addresses *all)
 	size_t kept = 0;
 
 	for (struct service_address *a = all->of; a < all->of + all->n; a++) {
-		const struct cib_primitive *p = resource_of(o->state.cib, a);
+		const struct cib_primitive *p = resource_with_address(o->state.cib, a);
 
 		if (p != NULL && !is_service_address(&o->state, p))
 			return tool_fail(
@@ -128,7 +112,7 @@ static void steps_add(struct operation *o, const struct service_addresses *all, 
 
 /* ---- the change ---- */
 
-static int effect_judge(struct operation *o, const struct forecast *f, json *steps)
+static int effect_judge(struct operation *o, const struct transition *f, json *steps)
 {
 	const struct cib *cib = o->state.cib;
 
@@ -137,7 +121,7 @@ static int effect_judge(struct operation *o, const struct forecast *f, json *ste
 
 		add_text(step, "node", NULL);
 		FOR_EACH_MEMBER_NODE (n, cib) {
-			if (forecast_has(f, "start", id, n->name))
+			if (transition_has(f, "start", id, n->name))
 				add_text(step, "node", n->name);
 		}
 		say(o, "Add %s/%s on %s as %s; Pacemaker will %s%s.",
@@ -149,119 +133,15 @@ static int effect_judge(struct operation *o, const struct forecast *f, json *ste
 	return others_report(o, f, steps);
 }
 
-static bool have_started(struct operation *o, struct verdict *v)
-{
-	const struct cib *cib = o->state.cib;
-
-	FOR_EACH_IN (step, field(o->report, "addresses")) {
-		const struct cib_primitive *p =
-		    primitive_named(cib, field_text(step, "resource", ""));
-		const struct cib_node *node = p != NULL ? node_running(cib, p) : NULL;
-
-		if (node == NULL && field(step, "node") != NULL)
-			return never(v, "%s does not start on any node; see Pacemaker's log",
-				     field_text(step, "address", "?"));
-		add_text(step, "node", node != NULL ? node->name : NULL);
-	}
-	return true;
-}
-
-static const struct cib_primitive *smbd_find(const struct cib *cib)
-{
-	const struct cib_primitive *found = NULL;
-
-	FOR_EACH_PRIMITIVE (p, cib)
-		if (cib_is_smbd(p) && (found == NULL || (found->is_stopped && !p->is_stopped)))
-			found = p;
-	return found;
-}
-
-/* Judges the new addresses by a node's own status. A node that lacks the interface reports that it has no link. */
-static bool node_has_links(const struct node *node, json *steps, struct verdict *v)
-{
-	FOR_EACH_IN (step, steps) {
-		json *found = NULL;
-
-		FOR_EACH_IN (address, field(node->status, "addresses"))
-			if (is_same(field_text(address, "resource", NULL),
-				    field_text(step, "resource", "")))
-				found = address;
-		if (found == NULL)
-			return not_yet(v, "%s has not reported whether it has a link on %s",
-				       node->name, field_text(step, "interface", "?"));
-		FOR_EACH_IN (other, field(found, "no_link_on"))
-			if (field_number(other, "pnn", UINT64_MAX) == node->pnn)
-				return never(
-				    v,
-				    "%s has no interface %s, or no link on it, so it could not "
-				    "take %s; fix that, or put the node on standby first",
-				    node->name, field_text(step, "interface", "?"),
-				    field_text(step, "address", "?"));
-	}
-	return true;
-}
-
-/* Asks the nodes that run cotdb and may run smbd, which includes a passive one. */
-static bool servers_have_links(struct operation *o, struct verdict *v)
-{
-	const struct cib *cib = o->state.cib;
-	const struct cib_primitive *cotdb = cib_cotdb(cib), *smbd = smbd_find(cib);
-
-	FOR_EACH_MEMBER_NODE (n, cib) {
-		if (v->is_final || cotdb == NULL || smbd == NULL ||
-		    !cib_history(n, cotdb).is_started ||
-		    cib_keeps_off(cib, (size_t)(smbd - cib->primitives), n->name))
-			continue;
-		(void)node_has_links(cluster_state_node(o, n), field(o->report, "addresses"), v);
-	}
-	return v->why[0] == '\0';
-}
-
-/* A goal: the addresses have started, and each server has reported its link, or it is too late to wait for that */
-static bool are_served(struct operation *o, const void *end_ms, struct verdict *v)
-{
-	struct verdict links = { .why = "" };
-	bool is_known;
-
-	if (!is_settled(o, NULL, v))
-		return false;
-	is_known = servers_have_links(o, &links);
-	if (links.is_final || (!is_known && monotonic_ms() < *(const uint64_t *)end_ms)) {
-		*v = links;
-		return false;
-	}
-	if (!have_started(o, v))
-		return false;
-	if (!is_known)
-		say(o, "%s; see cotdb health.", links.why);
-	return true;
-}
-
-/* Whether the wait has ended for a reason that will not pass */
-static bool has_failed_for_good(struct operation *o)
-{
-	struct verdict v = { .why = "" }, links = { .why = "" };
-
-	return o->state.next.graph != NULL && is_settled(o, NULL, &v) &&
-	       (!have_started(o, &v) || (!servers_have_links(o, &links) && links.is_final));
-}
-
 static int change_run(struct operation *o, xmlDoc *after, json *steps)
 {
-	uint64_t half_ms = o->t->timeout_ms / 2, end_ms;
 	char why[WHY_SIZE];
 	int code;
 
-	if (!pacemaker_change(o, after, why))
+	if (!pacemaker_change(o, o->state.cib->doc, after, why))
 		return tool_fail(o->t, TOOL_EXIT_FAILED, "cannot add the addresses: %s", why);
-	end_ms = monotonic_ms() + (half_ms < LINKS_MS ? half_ms : LINKS_MS);
-	code = await(o, are_served, &end_ms, "cannot serve the new addresses");
-	if (code != 0) {
-		say(o, has_failed_for_good(o) && resources_delete(o, steps, why)
-			   ? "The new addresses have been removed again."
-			   : "The new addresses stay in Pacemaker's configuration.");
+	if ((code = addresses_prove(o, steps)) != 0)
 		return code;
-	}
 	FOR_EACH_IN (step, steps)
 		say(o, "%s is %s%s.", field_text(step, "address", ""),
 		    field(step, "node") != NULL ? "on " : "configured, and not started yet",
@@ -274,7 +154,7 @@ int addresses_add(struct operation *o)
 	static struct service_addresses all;
 	json *steps = add_list(o->report, "addresses");
 	char why[WHY_SIZE];
-	struct forecast f;
+	struct transition f;
 	xmlDoc *after;
 	int code;
 
@@ -293,7 +173,7 @@ int addresses_add(struct operation *o)
 	after = addresses_insert(&o->state, smbd_find(o->state.cib), steps);
 	code = forecast_make(o, after, &f, why) ? effect_judge(o, &f, steps)
 						: tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
-	forecast_end(&f);
+	transition_end(&f);
 	if (code == 0 && !is_dry_run(o) &&
 	    (field_count(o->report, "also_stops") == 0 || (code = confirm(o)) == 0))
 		code = change_run(o, after, steps);

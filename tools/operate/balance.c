@@ -49,7 +49,7 @@ static bool server_check(struct operation *o, const struct cib_node *n)
 	return false;
 }
 
-/* Names what else the address's group has, also as the move's "also_moves" */
+/* Names what moves with the address, also as the move's "also_moves" */
 static void companions_print(const struct spread *s, const struct cib_primitive *address,
 			     json *move)
 {
@@ -57,11 +57,11 @@ static void companions_print(const struct spread *s, const struct cib_primitive 
 	char *names;
 
 	FOR_EACH_PRIMITIVE (p, s->cib)
-		if (is_companion(&s->o->state, p, address) && !p->is_stopped)
+		if (is_companion(s, p, address) && !p->is_stopped)
 			json_object_array_add(others, json_object_new_string(p->id));
 	names = list_text(others);
 	if (names[0] != '\0')
-		say(s->o, "This also moves %s, in the group %s.", names, outermost(address));
+		say(s->o, "This also moves %s.", names);
 	free(names);
 }
 
@@ -117,7 +117,7 @@ static bool have_moved(struct operation *o, const void *unused, struct verdict *
 static int moves_prepare(const struct spread *s, struct hold *h)
 {
 	char why[WHY_SIZE];
-	struct forecast f;
+	struct transition f;
 	int code = 0;
 
 	spread_hold(s, h);
@@ -130,7 +130,7 @@ static int moves_prepare(const struct spread *s, struct hold *h)
 			    "no address was moved: Pacemaker would not keep %s where the plan "
 			    "has it; check the constraints of that resource",
 			    p->id);
-	forecast_end(&f);
+	transition_end(&f);
 	return code;
 }
 

@@ -20,33 +20,33 @@
 
 #define WAITS 5 /* verify allows four times --timeout for the move, and one to find the address */
 
-static void action_report(void *op, void *report, const xmlChar *operation, const xmlChar *id,
-			  const xmlChar *node)
+static void action_report(const xmlNode *op, json *report)
 {
-	const char *name = (const char *)operation;
+	const char *name = action_operation(op), *node = attr_of(op, "on_node");
+	const struct action_id id = action_id(op);
 
-	(void)op;
-	if (id != NULL && (is_same(name, "stop") || is_same(name, "demote")))
-		add_text(field(report, "stops"), (const char *)id, (const char *)node);
-	if (id != NULL && (is_same(name, "start") || is_same(name, "promote")))
-		add_text(field(report, "starts"), (const char *)id, (const char *)node);
+	if (id.text[0] != '\0' && (is_same(name, "stop") || is_same(name, "demote")))
+		add_text(field(report, "stops"), id.text, node);
+	if (id.text[0] != '\0' && (is_same(name, "start") || is_same(name, "promote")))
+		add_text(field(report, "starts"), id.text, node);
 }
 
 static int plan_report(struct operation *o, const struct hold *h)
 {
-	struct forecast f = { NULL, NULL };
+	struct transition f = { NULL, NULL };
 	struct verdict v;
 	bool is_made = hold_is_free(o->state.cib, &v) && hold_forecast(o, h, &f, v.why);
 
 	json_object_object_add(o->report, "stops", json_object_new_object());
 	json_object_object_add(o->report, "starts", json_object_new_object());
-	xmlHashScanFull(f.actions, action_report, o->report);
+	FOR_EACH_ACTION (op, &f, "rsc_op")
+		action_report(op, o->report);
 	if (is_made) {
 		clients_report_forecast(o, &f);
 		json_object_object_add(o->report, "lines",
 				       clients_describe(field(o->report, "clients")));
 	}
-	forecast_end(&f);
+	transition_end(&f);
 	return is_made ? 0 : tool_fail(o->t, TOOL_EXIT_FAILED, "%s", v.why);
 }
 

@@ -201,7 +201,7 @@ void clients_report(struct operation *o, json *nodes, json *addresses)
 	json_object_put(lines);
 }
 
-void clients_report_forecast(struct operation *o, const struct forecast *f)
+void clients_report_forecast(struct operation *o, const struct transition *f)
 {
 	json *nodes = json_object_new_array(), *addresses = json_object_new_array();
 
@@ -209,7 +209,7 @@ void clients_report_forecast(struct operation *o, const struct forecast *f)
 		if (cib_is_address(p) && will_stop(&o->state, f, p))
 			list_add_text(addresses, "%s", address_of(p));
 		FOR_EACH_MEMBER_NODE (n, o->state.cib) {
-			if (cib_is_smbd(p) && forecast_has(f, "stop", p->id, n->name))
+			if (cib_is_smbd(p) && transition_has(f, "stop", p->id, n->name))
 				list_add_text(nodes, "%s", n->name);
 		}
 	}

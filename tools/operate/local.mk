@@ -3,19 +3,14 @@
 pkglibexec_PROGRAMS += cotdb-operate
 cotdb_operate_SOURCES = \
 	tools/operate/add.c \
-	tools/operate/address_config.c tools/operate/address_config.h \
 	tools/operate/balance.c \
 	tools/operate/ban.c \
 	tools/operate/census.c tools/operate/census.h \
 	tools/operate/clients.c \
-	tools/operate/cluster_state.c \
-	tools/operate/dialogue.c \
 	tools/operate/dns_name.c \
 	tools/operate/gate.c \
-	tools/operate/hold.c \
 	tools/operate/main.c \
 	tools/operate/operate.h \
-	tools/operate/pacemaker.c \
 	tools/operate/remove.c \
 	tools/operate/restart.c \
 	tools/operate/restart_faults.c \
@@ -24,7 +19,7 @@ cotdb_operate_SOURCES = \
 	tools/operate/together.c \
 	tools/operate/update.c \
 	tools/operate/update_obstacles.c
-cotdb_operate_LDADD = libcheck.a libcommand.a liblayout.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a \
+cotdb_operate_LDADD = libchange.a libcheck.a libcommand.a liblayout.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a \
 	libcotdb-cib.a libfiles.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) \
 	$(XML_LIBS) $(BZ2_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS) -lresolv
 EXTRA_cotdb_DEPENDENCIES += cotdb-operate$(EXEEXT)

@@ -3,133 +3,15 @@
  * remove.c: cotdb addresses remove.
  *
  * An address is stopped before its resource is deleted. The daemon then still knows it, and makes smbd close its
- * connections, so that their files do not stay locked. The deletion takes the address out of all constraints, sets, bans,
- * groups and tags in one transaction.
+ * connections, so that their files do not stay locked.
  *
  * The report's "addresses" is the plan.
  */
 #include "config.h"
-#include "address_config.h"
+#include "operate.h"
 
 #include <stdlib.h>
 #include "tools/common/service_address.h"
-
-/* ---- the configuration without it ---- */
-
-static void element_delete(xmlNode *n)
-{
-	xmlUnlinkNode(n);
-	xmlFreeNode(n);
-}
-
-bool refers_to(const xmlNode *constraint, const char *id)
-{
-	return is_same(attr_of(constraint, "rsc"), id) ||
-	       is_same(attr_of(constraint, "with-rsc"), id) ||
-	       is_same(attr_of(constraint, "first"), id) ||
-	       is_same(attr_of(constraint, "then"), id);
-}
-
-/* Whether the set orders or colocates its own members. Sets are sequential by default. */
-static bool relates_members(const xmlNode *set)
-{
-	const char *sequential = attr_of(set, "sequential");
-	const xmlNode *first = child_of(set, "resource_ref");
-
-	return !is_same(sequential, "false") && !is_same(sequential, "0") && first != NULL &&
-	       next_of(first->next, "resource_ref") != NULL;
-}
-
-/* Whether the constraint says nothing any more */
-static bool sets_prune(xmlNode *constraint, const char *id)
-{
-	bool is_changed = false;
-	size_t left = 0;
-
-	for (xmlNode *set = child_of(constraint, "resource_set"), *next; set != NULL; set = next) {
-		xmlNode *member = child_named(set, "resource_ref", id);
-
-		next = next_of(set->next, "resource_set");
-		is_changed |= member != NULL;
-		if (member != NULL)
-			element_delete(member);
-		if (member != NULL && child_of(set, "resource_ref") == NULL)
-			element_delete(set);
-		else
-			left++;
-	}
-	if (left == 1 &&
-	    (is_element(constraint, "rsc_order") || is_element(constraint, "rsc_colocation")))
-		return is_changed && !relates_members(child_of(constraint, "resource_set"));
-	return is_changed && left == 0;
-}
-
-static void references_delete(xmlDoc *doc, const char *id);
-
-/* Deletes the member of a group or tag, and that too if it was the last */
-static void member_delete(xmlDoc *doc, xmlNode *parent, const char *element, const char *id)
-{
-	xmlNode *member = child_named(parent, element, id);
-	char *parent_id;
-
-	if (member == NULL)
-		return;
-	element_delete(member);
-	if (child_of(parent, element) != NULL || attr_of(parent, "id") == NULL)
-		return;
-	parent_id = text_copy(attr_of(parent, "id"));
-	element_delete(parent);
-	references_delete(doc, parent_id);
-	free(parent_id);
-}
-
-static xmlNode *parent_find(xmlNode *section, const char *element, const char *id)
-{
-	FOR_EACH_CHILD (parent, section, NULL)
-		if (child_named(parent, element, id) != NULL)
-			return parent;
-	return NULL;
-}
-
-static void references_delete(xmlDoc *doc, const char *id)
-{
-	xmlNode *tag;
-
-	for (xmlNode *n = child_of(section_of(doc, "constraints"), NULL), *next; n != NULL;
-	     n = next) {
-		next = next_of(n->next, NULL);
-		if (refers_to(n, id) || sets_prune(n, id))
-			element_delete(n);
-	}
-	while ((tag = parent_find(section_of(doc, "tags"), "obj_ref", id)) != NULL)
-		member_delete(doc, tag, "obj_ref", id);
-}
-
-/* The caller frees it */
-static xmlDoc *cib_reduce(const struct cluster_state *state, json *steps)
-{
-	xmlDoc *after = cluster_state_copy_cib(state);
-	xmlNode *resources = section_of(after, "resources");
-
-	FOR_EACH_IN (step, steps) {
-		const char *id = field_text(step, "resource", "");
-		xmlNode *group = parent_find(resources, "primitive", id);
-
-		member_delete(after, group != NULL ? group : resources, "primitive", id);
-		references_delete(after, id);
-		bans_drop(after, id);
-	}
-	return after;
-}
-
-bool resources_delete(const struct operation *o, json *steps, char why[WHY_SIZE])
-{
-	xmlDoc *after = cib_reduce(&o->state, steps);
-	bool is_done = pacemaker_change(o, after, why);
-
-	xmlFreeDoc(after);
-	return is_done;
-}
 
 /* ---- the plan ---- */
 
@@ -141,18 +23,7 @@ static bool is_step(json *steps, const char *id)
 	return false;
 }
 
-bool will_disturb(const struct cluster_state *state, const struct forecast *f,
-		  const struct cib_primitive *p)
-{
-	FOR_EACH_MEMBER_NODE (n, state->cib) {
-		if (forecast_has(f, "demote", p->id, n->name) &&
-		    !forecast_has(&state->next, "demote", p->id, n->name))
-			return true;
-	}
-	return will_stop(state, f, p);
-}
-
-int others_report(struct operation *o, const struct forecast *f, json *steps)
+int others_report(struct operation *o, const struct transition *f, json *steps)
 {
 	json *others = add_list(o->report, "also_stops");
 	char *names;
@@ -296,11 +167,11 @@ static bool names_foreign(const struct cluster_state *state, const xmlNode *cons
 static void constraints_report(struct operation *o, xmlDoc *after)
 {
 	json *ids = add_list(o->report, "also_deletes");
-	const xmlNode *left = child_of(section_of(after, "constraints"), NULL);
+	const xmlNode *left = child_of(edit_section(after, "constraints"), NULL);
 	char *names;
 
 	/* The remaining constraints have kept their order */
-	FOR_EACH_CHILD (n, section_of(o->state.cib->doc, "constraints"), NULL) {
+	FOR_EACH_CHILD (n, edit_section(o->state.cib->doc, "constraints"), NULL) {
 		if (left != NULL && is_same(attr_of(left, "id"), attr_of(n, "id")))
 			left = next_of(left->next, NULL);
 		else if (attr_of(n, "id") != NULL && names_foreign(&o->state, n))
@@ -314,8 +185,8 @@ static void constraints_report(struct operation *o, xmlDoc *after)
 
 static int deletion_judge(struct operation *o, json *steps)
 {
-	xmlDoc *after = cib_reduce(&o->state, steps);
-	struct forecast f = { NULL, NULL };
+	xmlDoc *after = addresses_delete(&o->state, steps);
+	struct transition f = { NULL, NULL };
 	int code = ties_judge(o, after);
 	char why[WHY_SIZE];
 
@@ -327,7 +198,7 @@ static int deletion_judge(struct operation *o, json *steps)
 			   : tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
 	if (code == 0)
 		clients_report_forecast(o, &f);
-	forecast_end(&f);
+	transition_end(&f);
 	xmlFreeDoc(after);
 	return code;
 }
@@ -336,7 +207,7 @@ static int deletion_judge(struct operation *o, json *steps)
 static bool hold_is_harmless(struct operation *o, const struct hold *h, json *steps)
 {
 	char why[WHY_SIZE];
-	struct forecast f;
+	struct transition f;
 	bool is_harmless = hold_forecast(o, h, &f, why);
 
 	FOR_EACH_PRIMITIVE (p, o->state.cib) {
@@ -346,7 +217,7 @@ static bool hold_is_harmless(struct operation *o, const struct hold *h, json *st
 			is_reported |= is_same(json_object_get_string(id), p->id);
 		is_harmless = is_harmless && (is_reported || !will_disturb(&o->state, &f, p));
 	}
-	forecast_end(&f);
+	transition_end(&f);
 	return is_harmless;
 }
 

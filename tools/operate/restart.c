@@ -65,7 +65,7 @@ bool all_serve(struct operation *o, const void *unused, struct verdict *v)
 
 /* ---- what a restart would do ---- */
 
-static bool will_be_served(const struct cib *cib, const struct forecast *f,
+static bool will_be_served(const struct cib *cib, const struct transition *f,
 			   const struct cib_primitive *address)
 {
 	FOR_EACH_MEMBER_NODE (n, cib) {
@@ -76,7 +76,7 @@ static bool will_be_served(const struct cib *cib, const struct forecast *f,
 }
 
 /* What users would lose besides a connection, as the caller's to free(); NULL: nothing */
-static char *outage_of(struct operation *o, const struct forecast *f, const struct cib_node *node)
+static char *outage_of(struct operation *o, const struct transition *f, const struct cib_node *node)
 {
 	const char *share = share_lost(o, f, cluster_state_node(o, node));
 	const struct cluster_state *state = &o->state;
@@ -88,7 +88,7 @@ static char *outage_of(struct operation *o, const struct forecast *f, const stru
 		    !will_be_served(state->cib, f, p))
 			return text_format("no other node would serve %s meanwhile", address_of(p));
 		FOR_EACH_MEMBER_NODE (n, state->cib) {
-			if (is_service(p) && n != node && forecast_has(f, "stop", p->id, n->name))
+			if (is_service(p) && n != node && transition_has(f, "stop", p->id, n->name))
 				return text_format("Pacemaker would also stop %s on %s", p->id,
 						   n->name);
 		}
@@ -98,7 +98,7 @@ static char *outage_of(struct operation *o, const struct forecast *f, const stru
 		   : NULL;
 }
 
-static int effect_judge(struct operation *o, const struct forecast *f, const struct cib_node *n,
+static int effect_judge(struct operation *o, const struct transition *f, const struct cib_node *n,
 			json *step)
 {
 	const struct cluster_state *state = &o->state;
@@ -132,7 +132,7 @@ static const struct cib_primitive *other_of(const struct cluster_state *state,
 	const struct cib_primitive *p = primitive_named(state->cib, x->resource);
 
 	return p == NULL || is_service(p) || is_service_address(state, p) ||
-		       forecast_has(&state->next, "stop", x->resource, x->node)
+		       transition_has(&state->next, "stop", x->resource, x->node)
 		   ? NULL
 		   : p;
 }
@@ -221,7 +221,7 @@ static int others_judge(struct operation *o, struct hold *h, json *step, bool is
 static int ban_prepare(struct operation *o, const struct cib_node *n, struct hold *h, json *step,
 		       bool is_accepted)
 {
-	struct forecast f;
+	struct transition f;
 	char why[WHY_SIZE];
 	int code;
 
@@ -232,7 +232,7 @@ static int ban_prepare(struct operation *o, const struct cib_node *n, struct hol
 		return code;
 	code = hold_forecast(o, h, &f, why) ? effect_judge(o, &f, n, step)
 					    : tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
-	forecast_end(&f);
+	transition_end(&f);
 	return code;
 }
 

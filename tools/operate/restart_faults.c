@@ -95,7 +95,7 @@ static bool may_serve_share(const struct node *n, const char *share)
 	return !n->is_tested || field_number(n->serving, "shares_omitted", 0) > 0;
 }
 
-static bool will_serve_share(struct operation *o, const struct forecast *f, const char *share)
+static bool will_serve_share(struct operation *o, const struct transition *f, const char *share)
 {
 	FOR_EACH_MEMBER_NODE (n, o->state.cib) {
 		if (may_serve_share(cluster_state_node(o, n), share) &&
@@ -105,7 +105,7 @@ static bool will_serve_share(struct operation *o, const struct forecast *f, cons
 	return false;
 }
 
-const char *share_lost(struct operation *o, const struct forecast *f, const struct node *n)
+const char *share_lost(struct operation *o, const struct transition *f, const struct node *n)
 {
 	FOR_EACH_IN (group, n->is_tested ? field(n->serving, "shares") : NULL) {
 		if (shares_state_of(n, group) != SHARES_WORK ||

@@ -3,20 +3,21 @@
  * spread.c: plans moves of the service addresses (spread.h).
  *
  * Each subnet is spread by itself, because its clients can use no other. Then the totals are evened out, as far as that
- * leaves each subnet even. The next move is always the one that evens out most, and among equals the one that resets the
- * fewest connections.
+ * leaves each subnet even. The next move is always the one that evens out most, and among equals one that takes no
+ * other service along, and then the one that resets the fewest connections.
  *
  * A move is possible if Pacemaker would leave the address there without any constraint of ours, and stop nothing else.
  * The scheduler says so about a CIB in which the two nodes have exchanged their history of that address. So the admin's
  * constraints, scores and stickiness count without being read here. It is asked about many moves at once, and about
  * fewer only if its answer does not show which of them is at fault.
  *
- * The members of a group move together.
+ * The members of a group move together, and so do the resources that are colocated with them.
  */
 #include "config.h"
 #include "spread.h"
 
 #include <limits.h>
+#include "daemon/cib/cib_graph.h"
 #include "lib/monotonic.h"
 
 /* ---- what is ---- */
@@ -26,16 +27,18 @@ static long *load_of(const struct spread *s, size_t subnet, size_t node)
 	return &s->load[subnet * s->cib->n_nodes + node];
 }
 
-bool is_companion(const struct cluster_state *state, const struct cib_primitive *p,
+bool is_companion(const struct spread *s, const struct cib_primitive *p,
 		  const struct cib_primitive *address)
 {
-	return p->xml == address->xml && !is_service_address(state, p);
+	const struct unit *u = s->unit_of[p - s->cib->primitives];
+
+	return u != NULL && u->first->xml == address->xml && !is_service_address(&s->o->state, p);
 }
 
 static bool is_movable(const struct spread *s, const struct cib_primitive *address)
 {
 	FOR_EACH_PRIMITIVE (p, s->cib)
-		if (is_companion(&s->o->state, p, address) && is_service(p))
+		if (p->xml == address->xml && is_service(p))
 			return false;
 	return cib_hands_off(s->cib, address, NULL) == CIB_MANAGED;
 }
@@ -48,7 +51,7 @@ static void unit_note(struct spread *s, const struct cib_primitive *p, const siz
 	struct unit *u;
 
 	if (s->n_units == 0 || s->units[s->n_units - 1].first->xml != p->xml)
-		s->units[s->n_units++] = (struct unit){ p, subnet, 0, 0, node, node, node };
+		s->units[s->n_units++] = (struct unit){ p, subnet, 0, 0, node, node, node, false };
 	u = &s->units[s->n_units - 1];
 	u->n_addresses++;
 	u->connections =
@@ -56,6 +59,34 @@ static void unit_note(struct spread *s, const struct cib_primitive *p, const siz
 	FOR_EACH_PRIMITIVE (member, s->cib)
 		if (member->xml == p->xml)
 			s->unit_of[member - s->cib->primitives] = u;
+}
+
+/* Adds to each unit the running resources that may run only where it does. A clone has no place to follow from. */
+static void followers_note(struct spread *s)
+{
+	const struct cib *cib = s->cib;
+	struct cib_graph *graph = cib_graph_new(cib, CIB_ONLY_WITH);
+	bool *is_member = zeroed(cib->n_primitives, sizeof(bool)),
+	     *follows = zeroed(cib->n_primitives, sizeof(bool));
+
+	for (struct unit *u = s->units; u < s->units + s->n_units; u++) {
+		for (size_t i = 0; i < cib->n_primitives; i++)
+			is_member[i] = s->unit_of[i] == u;
+		if (graph == NULL || cib_graph_reach(graph, is_member, follows) != 0)
+			abort();
+		FOR_EACH_PRIMITIVE (p, cib) {
+			const size_t i = (size_t)(p - cib->primitives);
+
+			if (!follows[i] || s->unit_of[i] != NULL || p->clone_id != NULL ||
+			    is_service(p) || node_running(cib, p) != &cib->nodes[u->from])
+				continue;
+			s->unit_of[i] = u;
+			u->has_followers = true;
+		}
+	}
+	free(follows);
+	free(is_member);
+	cib_graph_free(graph);
 }
 
 static void addresses_read(struct spread *s)
@@ -100,6 +131,7 @@ void spread_read(struct operation *o, struct spread *s,
 		s->is_server[n - cib->nodes] = runs_smbd(cib, n) && is_server(o, n);
 	}
 	addresses_read(s);
+	followers_note(s);
 	s->is_refused = zeroed(s->n_units * cib->n_nodes, sizeof(bool));
 }
 
@@ -157,7 +189,7 @@ struct unit *unit_moving(const struct spread *s, const struct cib_primitive *p)
 	return u != NULL && u->from != u->to ? u : NULL;
 }
 
-bool spread_deviates(const struct spread *s, const struct forecast *f,
+bool spread_deviates(const struct spread *s, const struct transition *f,
 		     const struct cib_primitive *p, bool is_after)
 {
 	const struct unit *u = unit_moving(s, p);
@@ -166,8 +198,8 @@ bool spread_deviates(const struct spread *s, const struct forecast *f,
 	if (u == NULL)
 		return will_disturb(&s->o->state, f, p) &&
 		       (s->unsteered == NULL || !will_disturb(&s->o->state, s->unsteered, p));
-	return !p->is_stopped && !forecast_has(f, "start", p->id, to) &&
-	       (!is_after || forecast_has(f, "stop", p->id, to));
+	return !p->is_stopped && !transition_has(f, "start", p->id, to) &&
+	       (!is_after || transition_has(f, "stop", p->id, to));
 }
 
 static bool *refusal_of(const struct spread *s, const struct unit *u, size_t node)
@@ -181,7 +213,7 @@ enum answer {
 	UNCLEAR, /* something else would stop */
 };
 
-static enum answer forecast_judge(const struct spread *s, const struct forecast *f)
+static enum answer forecast_judge(const struct spread *s, const struct transition *f)
 {
 	enum answer answer = STABLE;
 
@@ -203,10 +235,9 @@ static enum answer forecast_judge(const struct spread *s, const struct forecast 
 /* Asks whether everything would stay where it is after the planned moves */
 static int plan_try(const struct spread *s, enum answer *answer)
 {
-	xmlDoc *trial =
-	    s->ban != NULL ? hold_trial(s->o, s->ban) : cluster_state_copy_cib(&s->o->state);
+	xmlDoc *trial = s->ban != NULL ? hold_trial(s->o, s->ban) : edit_copy(s->o->state.cib->doc);
 	char why[WHY_SIZE];
-	struct forecast f;
+	struct transition f;
 	int code = 0;
 
 	FOR_EACH_PRIMITIVE (p, s->cib) {
@@ -225,7 +256,7 @@ static int plan_try(const struct spread *s, enum answer *answer)
 		*answer = forecast_judge(s, &f);
 	else
 		code = tool_fail(s->o->t, TOOL_EXIT_FAILED, "%s", why);
-	forecast_end(&f);
+	transition_end(&f);
 	xmlFreeDoc(trial);
 	return code;
 }
@@ -246,7 +277,8 @@ static void unit_place(const struct spread *s, struct unit *u, size_t node)
 struct move {
 	struct unit *unit;
 	size_t to;
-	bool is_final; /* it leaves a vacated node for one that will not be vacated */
+	bool is_final;	    /* it leaves a vacated node for one that will not be vacated */
+	bool has_followers; /* that would otherwise stay where they are */
 	/* By how much it lowers the sum of the squared loads, halved: of the subnets, and of the totals */
 	long gain, total_gain;
 };
@@ -263,6 +295,7 @@ static struct move move_rate(const struct spread *s, struct unit *u, size_t to)
 	}
 	m.total_gain = n * (*load_of(s, s->n_subnets, u->to) - *load_of(s, s->n_subnets, to) - n);
 	m.is_final = s->leaving != NULL && !list_has(s->pending, s->cib->nodes[to].name);
+	m.has_followers = u->has_followers && s->leaving == NULL && u->from == u->to;
 	return m;
 }
 
@@ -280,6 +313,8 @@ static bool is_better(const struct move *m, const struct move *best)
 		return m->gain > best->gain;
 	if (m->total_gain != best->total_gain)
 		return m->total_gain > best->total_gain;
+	if (m->has_followers != best->has_followers)
+		return best->has_followers;
 	return best->unit != NULL && move_cost(m) < move_cost(best);
 }
 
@@ -344,7 +379,7 @@ int spread_vacate(struct spread *s, const struct cib_node *n, const struct hold 
 {
 	struct spread vacating = *s;
 	char why[WHY_SIZE];
-	struct forecast f;
+	struct transition f;
 	int code;
 
 	vacating.leaving = n;
@@ -353,7 +388,7 @@ int spread_vacate(struct spread *s, const struct cib_node *n, const struct hold 
 	vacating.pending = pending;
 	code = hold_forecast(s->o, ban, &f, why) ? spread_plan(&vacating)
 						 : tool_fail(s->o->t, TOOL_EXIT_FAILED, "%s", why);
-	forecast_end(&f);
+	transition_end(&f);
 	return code;
 }
 

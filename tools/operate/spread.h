@@ -3,7 +3,7 @@
 #ifndef COTDB_SPREAD_H
 #define COTDB_SPREAD_H
 
-#include "address_config.h"
+#include "operate.h"
 
 /* An address, or a group with addresses */
 struct unit {
@@ -11,8 +11,9 @@ struct unit {
 	const size_t *subnets;		   /* of each address */
 	size_t n_addresses;
 	uint64_t connections;
-	size_t from, to; /* nodes of the CIB; the same until it is planned to move */
-	size_t accepted; /* the last `to` that the scheduler has agreed to */
+	size_t from, to;    /* nodes of the CIB; the same until it is planned to move */
+	size_t accepted;    /* the last `to` that the scheduler has agreed to */
+	bool has_followers; /* outside its group */
 };
 
 struct spread {
@@ -31,7 +32,7 @@ struct spread {
 	/* Set only by spread_vacate() */
 	const struct cib_node *leaving;
 	const struct hold *ban;
-	const struct forecast *unsteered; /* of the ban alone */
+	const struct transition *unsteered; /* of the ban alone */
 	json *pending;
 };
 
@@ -49,12 +50,12 @@ int spread_vacate(struct spread *s, const struct cib_node *n, const struct hold 
 void spread_hold(const struct spread *s, struct hold *h);
 /* Whether the forecast has the resource elsewhere than the plan, or stops it without need. is_after: the forecast begins
  * after the moves. */
-bool spread_deviates(const struct spread *s, const struct forecast *f,
+bool spread_deviates(const struct spread *s, const struct transition *f,
 		     const struct cib_primitive *p, bool is_after);
 /* The resource's unit; NULL unless that is planned to move */
 struct unit *unit_moving(const struct spread *s, const struct cib_primitive *p);
-/* Whether p is in the address's group, and is no service address itself */
-bool is_companion(const struct cluster_state *state, const struct cib_primitive *p,
+/* Whether p moves with the address, and is no service address itself */
+bool is_companion(const struct spread *s, const struct cib_primitive *p,
 		  const struct cib_primitive *address);
 
 #endif

@@ -87,7 +87,7 @@ int together_begin(struct operation *o, json *plan)
 	const struct cluster_state *state = &o->state;
 	const struct cib_primitive *p =
 	    primitive_named(state->cib, field_text(plan, "resource", ""));
-	xmlDoc *copy = cluster_state_copy_cib(state);
+	xmlDoc *copy = edit_copy(state->cib->doc);
 	xmlNode *pair = parameter_set(state, copy, p, field_text(plan, "parameter", "")),
 		*change = NULL;
 	char why[WHY_SIZE], *xpath = xpath_of(state, p);
@@ -121,7 +121,7 @@ static const xmlChar *action_id_in(const xmlNode *parent)
 }
 
 /* The ids of an action and of all that wait for it, directly or not; the caller frees the table */
-static xmlHashTable *followers_find(const struct forecast *f, xmlNode *action)
+static xmlHashTable *followers_find(const struct transition *f, xmlNode *action)
 {
 	xmlHashTable *ids = xmlHashCreate(64);
 	bool has_grown = xmlHashAddEntry(ids, BAD_CAST attr_of(action, "id"), action) == 0;
@@ -140,7 +140,7 @@ static xmlHashTable *followers_find(const struct forecast *f, xmlNode *action)
 }
 
 /* Whether no resource of that kind starts anywhere until this stop has finished */
-static bool precedes_starts(const struct cib *cib, const struct forecast *f, xmlNode *stop,
+static bool precedes_starts(const struct cib *cib, const struct transition *f, xmlNode *stop,
 			    bool (*is_kind)(const struct cib_primitive *p))
 {
 	xmlHashTable *followers = followers_find(f, stop);
@@ -148,7 +148,7 @@ static bool precedes_starts(const struct cib *cib, const struct forecast *f, xml
 
 	FOR_EACH_PRIMITIVE (p, cib) {
 		FOR_EACH_MEMBER_NODE (n, cib) {
-			const xmlNode *start = forecast_action(f, "start", p->id, n->name);
+			const xmlNode *start = transition_action(f, "start", p->id, n->name);
 
 			if (start != NULL && is_kind(p))
 				is_so &=
@@ -159,18 +159,18 @@ static bool precedes_starts(const struct cib *cib, const struct forecast *f, xml
 	return is_so;
 }
 
-static bool instance_judge(const struct cib *cib, const struct forecast *f,
+static bool instance_judge(const struct cib *cib, const struct transition *f,
 			   const struct cib_primitive *p, const struct cib_node *n,
 			   struct verdict *v)
 {
-	xmlNode *stop = forecast_action(f, "stop", p->id, n->name);
+	xmlNode *stop = transition_action(f, "stop", p->id, n->name);
 
 	if (stop == NULL)
 		return never(v,
 			     "a changed parameter would not restart %s on %s; if its constraints "
 			     "let it start, use crm_resource --restart",
 			     p->id, n->name);
-	if (!forecast_has(f, "start", p->id, n->name))
+	if (!transition_has(f, "start", p->id, n->name))
 		return never(v, "Pacemaker would not start %s again on %s; check its constraints",
 			     p->id, n->name);
 	if ((cib_is_cotdb(p) && !precedes_starts(cib, f, stop, cib_is_cotdb)) ||
@@ -187,8 +187,8 @@ static bool change_judge(struct operation *o, const struct cib_primitive *change
 {
 	const struct cluster_state *state = &o->state;
 	json *also_stops = add_list(plan, "also_stops");
-	xmlDoc *trial = cluster_state_copy_cib(state);
-	struct forecast f;
+	xmlDoc *trial = edit_copy(state->cib->doc);
+	struct transition f;
 	bool is_possible;
 
 	add_text(plan, "resource", changed->id);
@@ -202,12 +202,12 @@ static bool change_judge(struct operation *o, const struct cib_primitive *change
 			if (is_possible && (p == changed || cib_is_smbd(p)) &&
 			    cib_history(n, p).is_started)
 				is_possible = instance_judge(state->cib, &f, p, n, v);
-			is_demoted |= forecast_has(&f, "demote", p->id, n->name);
+			is_demoted |= transition_has(&f, "demote", p->id, n->name);
 		}
 		if (!is_service(p) && (is_demoted || will_stop(state, &f, p)))
 			json_object_array_add(also_stops, json_object_new_string(p->id));
 	}
-	forecast_end(&f);
+	transition_end(&f);
 	xmlFreeDoc(trial);
 	return is_possible;
 }

@@ -27,7 +27,7 @@ bool cluster_has_active_cotdb(void)
 
 int cluster_read(struct setup *s)
 {
-	char error[CIB_TEXT_SIZE];
+	char error[WHY_SIZE];
 
 	/* The other programs would work on that file, and the nodes be changed all the same */
 	if (cib_file_named() != NULL || getenv("CIB_shadow") != NULL)
@@ -35,7 +35,10 @@ int cluster_read(struct setup *s)
 				 "setup needs the running cluster; unset CIB_file and CIB_shadow");
 	if (geteuid() != 0)
 		return tool_fail(s->t, TOOL_EXIT_NOT_PERMITTED, "setup must be run by root");
-	if (cib_fetch(&s->cib, error, sizeof(error)) != 0)
+	s->operation = (struct operation){ .t = s->t,
+					   .answer_ms = command_query_ms(),
+					   .patch_ms = command_change_ms() };
+	if (!pacemaker_read(&s->operation, &s->cib, error))
 		return tool_fail(s->t, TOOL_EXIT_FAILED,
 				 "%s; setup needs a running Pacemaker cluster (install.md, \"A new "
 				 "cluster\")",
@@ -74,10 +77,10 @@ static bool has_voter_ban(const struct setup *s, const char *node)
 		const char *pattern = attr_of(n, "rsc-pattern"), *value;
 
 		if (pattern == NULL || expression == NULL ||
-		    !text_is(attr_of(n, "resource-discovery"), "never") ||
+		    !is_same(attr_of(n, "resource-discovery"), "never") ||
 		    cib_score(attr_of(child_of(n, "rule"), "score")) != cib_score("-INFINITY") ||
-		    !text_is(attr_of(expression, "attribute"), "#uname") ||
-		    !text_is(attr_of(expression, "operation"), "eq"))
+		    !is_same(attr_of(expression, "attribute"), "#uname") ||
+		    !is_same(attr_of(expression, "operation"), "eq"))
 			continue;
 		value = attr_of(expression, "value");
 		if (value != NULL && strcasecmp(value, node) == 0 &&
@@ -190,7 +193,7 @@ void cluster_check(struct setup *s)
 	}
 	if (s->is_local)
 		return;
-	if (smbd != NULL && (s->stage == SETUP_NEW || !text_is(smbd->provider, "cotdb")))
+	if (smbd != NULL && (s->stage == SETUP_NEW || !is_same(smbd->provider, "cotdb")))
 		setup_refuse(s, "the resource %s runs Samba already; stop and delete it first",
 			     smbd->id);
 	else if (s->stage != SETUP_NEW && !s->owned.is_by_setup)

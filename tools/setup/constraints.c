@@ -9,7 +9,7 @@
  *   - One with other options, or with foreign resources, is the admin's version of the wanted one, and stays.
  */
 #include "config.h"
-#include "cib_edit.h"
+#include "compare.h"
 
 #include <stdlib.h>
 #include "daemon/cib/cib_graph.h"
@@ -156,7 +156,7 @@ static void constraints_free(struct constraints *all)
 static bool has_same_options(const struct constraint *c, const struct constraint *wanted)
 {
 	const bool is_reversed = wanted->base != NULL && texts_have(&c->resources, wanted->base) &&
-				 !text_is(c->base, wanted->base);
+				 !is_same(c->base, wanted->base);
 
 	return !is_reversed && strcmp(c->options, wanted->options) == 0;
 }
@@ -195,7 +195,7 @@ static bool is_obsolete(const struct comparison *cmp, const struct constraint *c
 	    is_element(c->xml, "rsc_colocation") && score_of(c->xml) == OLD_APART_SCORE;
 
 	if (cmp->s->owned.has_marks || cmp->s->stage == SETUP_NEW ||
-	    !(is_apart || text_is(attr_of(c->xml, "rsc-pattern"), LAYOUT_IPS_PATTERN)) ||
+	    !(is_apart || is_same(attr_of(c->xml, "rsc-pattern"), LAYOUT_IPS_PATTERN)) ||
 	    has_foreign_resource(cmp, c, NULL))
 		return false;
 	for (const struct constraint *w = wanted->of; w < wanted->of + wanted->n; w++)
@@ -209,9 +209,9 @@ static bool is_obsolete(const struct comparison *cmp, const struct constraint *c
 static bool is_start_order(const struct constraint *c, const struct constraint *w)
 {
 	return strcmp(w->id, LAYOUT_IPS_ORDER) == 0 && is_element(c->xml, "rsc_order") &&
-	       text_is(attr_of(c->xml, "kind"), "Optional") &&
-	       text_is(attr_or(c->xml, "symmetrical", "true"), "true") &&
-	       text_is(action_of(c->xml), "start") && text_is(c->base, w->base) &&
+	       is_same(attr_of(c->xml, "kind"), "Optional") &&
+	       is_same(attr_or(c->xml, "symmetrical", "true"), "true") &&
+	       is_same(action_of(c->xml), "start") && is_same(c->base, w->base) &&
 	       common_count(c, &w->resources) == c->resources.n;
 }
 

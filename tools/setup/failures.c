@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* failures.c: Pacemaker does not try a resource again where it has failed, even if setup has removed the cause */
 #include "config.h"
-#include "cib_edit.h"
+#include "compare.h"
 
 #include <stdlib.h>
 
@@ -13,7 +13,7 @@ static bool is_to_clear(const struct setup *s, const struct cib_node *node,
 
 	return (h.has_failed || h.is_unfit) && !h.is_started && node->name != NULL &&
 	       (s->is_local
-		    ? text_is(node->name, s->node)
+		    ? is_same(node->name, s->node)
 		    : texts_have(&s->servers, node->name) && !texts_have(&s->by_hand, node->name));
 }
 
@@ -55,7 +55,7 @@ static void failure_plan(struct setup *s, xmlDoc *cleared, const struct cib_prim
 {
 	step_add(s, p, node);
 	FOR_EACH_CHILD (state, child_of(xmlDocGetRootElement(cleared), "status"), "node_state")
-		if (text_is(attr_of(state, "id"), node->id))
+		if (is_same(attr_of(state, "id"), node->id))
 			failure_forget(state, p->id);
 }
 
@@ -104,7 +104,7 @@ void failures_find(struct setup *s)
 int failures_clear(struct setup *s)
 {
 	struct cib *cib;
-	int code = pacemaker_read(s, &cib);
+	int code = pacemaker_fetch(s, &cib);
 
 	if (code != 0)
 		return code;

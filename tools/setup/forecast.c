@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* forecast.c: asks Pacemaker's scheduler about a change before it is committed (cib_edit.h) */
+/* forecast.c: asks Pacemaker's scheduler about a change before it is committed (compare.h) */
 #include "config.h"
-#include "cib_edit.h"
+#include "compare.h"
 
 #include <stdlib.h>
 #include "tools/check/failover.h"

@@ -132,7 +132,7 @@ static bool service_is_resource(const struct cib *cib, const char *name)
 	for (const struct cib_primitive *p = cib->primitives;
 	     p < cib->primitives + cib->n_primitives; p++)
 		is_resource |=
-		    !text_is(p->cls, "ocf") && (text_is(p->type, name) || text_is(p->type, unit));
+		    !is_same(p->cls, "ocf") && (is_same(p->type, name) || is_same(p->type, unit));
 	free(unit);
 	return is_resource;
 }

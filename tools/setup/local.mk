@@ -3,10 +3,9 @@ pkglibexec_PROGRAMS += cotdb-setup
 cotdb_setup_SOURCES = \
 	tools/setup/accounts.c \
 	tools/setup/accounts_mend.c \
-	tools/setup/cib_edit.c \
-	tools/setup/cib_edit.h \
 	tools/setup/cluster.c \
 	tools/setup/command.c \
+	tools/setup/compare.h \
 	tools/setup/constraints.c \
 	tools/setup/dns.c \
 	tools/setup/domain.c \
@@ -48,6 +47,6 @@ cotdb_setup_SOURCES = \
 	tools/setup/wait.c \
 	tools/setup/wanted.c \
 	tools/setup/winbindd.c
-cotdb_setup_LDADD = libcheck.a libcommand.a liblayout.a libsamba-effect.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a libcotdb-cib.a \
+cotdb_setup_LDADD = libchange.a libcheck.a libcommand.a liblayout.a libsamba-effect.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a libcotdb-cib.a \
 	libfiles.a libcore.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(VOTEQUORUM_LIBS) \
 	$(libcotdb_cib_libs) -lresolv

@@ -17,14 +17,14 @@
 static bool takeover_is_of_this_node(struct setup *s)
 {
 	char *old = sid_of(local_old_conf()), *now = sid_of(local_cluster_conf());
-	const bool is_same = text_is(old, now);
+	const bool is_equal = is_same(old, now);
 
-	if (!is_same)
+	if (!is_equal)
 		setup_refuse(s, "the cluster is set up already, and has not taken over %s",
 			     s->node);
 	free(old);
 	free(now);
-	return is_same;
+	return is_equal;
 }
 
 /* On a finished cluster, --take-over only brings back what is missing, and only from the server that the cluster was */
@@ -107,7 +107,7 @@ static void setup_plan(struct setup *s)
 static int samba_check(struct setup *s)
 {
 	struct cib *cib;
-	int code = pacemaker_read(s, &cib);
+	int code = pacemaker_fetch(s, &cib);
 
 	if (code != 0)
 		return code;
@@ -176,6 +176,7 @@ static void setup_free(struct setup *s)
 	domain_dns_end(&s->dns);
 	owned_free(&s->owned);
 	xmlFreeDoc(s->after);
+	cluster_state_end(&s->operation.state);
 	cib_free(s->cib);
 	free(s->node);
 	samba_config_free(&s->old_all);
@@ -231,7 +232,7 @@ static int cluster_apply(struct setup *s)
 	if ((code = pacemaker_check_unchanged(s)) != 0 || (code = unfinished_begin(s)) != 0 ||
 	    (code = local_prepare(s)) != 0 || (code = peers_change(s)) != 0 ||
 	    (code = storage_make_directories(s)) != 0 || (code = takeover_map_copy(s)) != 0 ||
-	    (code = pacemaker_configure(s)) != 0 ||
+	    (code = pacemaker_configure(s)) != 0 || (code = network_prove(s)) != 0 ||
 	    (s->stage != SETUP_NEW && !s->is_cotdb_active && (code = failures_clear(s)) != 0) ||
 	    (code = samba_configure(s)) != 0 || (code = failures_clear(s)) != 0 ||
 	    (code = wait_for_service(s)) != 0 || (code = result_check(s)) != 0)
@@ -269,6 +270,15 @@ static bool needs_all_nodes(const struct setup *s)
 	       (s->stage == SETUP_NEW || domain_is_joined_later(s) || continuous_needs_restart(s));
 }
 
+/* The other command has asked the scheduler about the cluster as it is, and may have a node stopped */
+static void hold_respect(struct setup *s)
+{
+	struct verdict v;
+
+	if (!s->is_local && s->plan.n > 0 && !hold_is_free(s->cib, &v))
+		texts_add(s->is_dry ? &s->notes : &s->refusals, "%s", v.why);
+}
+
 static int setup_run(struct setup *s)
 {
 	int code;
@@ -277,6 +287,7 @@ static int setup_run(struct setup *s)
 	    (code = request_check(s)) != 0)
 		return code;
 	(s->is_undo ? undo_plan : setup_plan)(s);
+	hold_respect(s);
 	if (s->refusals.n > 0 || (s->by_hand.n > 0 && needs_all_nodes(s)))
 		return report_refusals(s, "nothing was changed");
 	if (s->is_dry) {

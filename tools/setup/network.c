@@ -3,21 +3,6 @@
 #include "config.h"
 #include "setup.h"
 
-/* NULL: Pacemaker does not have that address */
-static const struct cib_primitive *resource_find(const struct cib *cib,
-						 const struct service_address *a)
-{
-	for (const struct cib_primitive *p = cib->primitives;
-	     p < cib->primitives + cib->n_primitives; p++) {
-		const char *param = cib_address_param(p);
-		const char *text = param != NULL ? cib_param(p, param).text : NULL;
-
-		if (text != NULL && service_address_is(a, text))
-			return p;
-	}
-	return NULL;
-}
-
 /* An address that is configured keeps its interface and prefix. One that moves with smbd becomes setup's by being named. */
 static void address_compare(struct setup *s, struct service_address *a,
 			    const struct cib_primitive *p)
@@ -32,8 +17,8 @@ static void address_compare(struct setup *s, struct service_address *a,
 	if (!s->owned.is_own[i])
 		setup_refuse(s, "%s is in use: the resource %s has it; choose a free address",
 			     a->text, p->id);
-	else if ((a->prefix != 0 && !text_is(prefix, own)) ||
-		 (given != NULL && !text_is(nic, given)))
+	else if ((a->prefix != 0 && !is_same(prefix, own)) ||
+		 (given != NULL && !is_same(nic, given)))
 		texts_add(&s->kept, "Pacemaker: %s has cidr_netmask=%s and nic=%s", p->id,
 			  prefix != NULL ? prefix : "", nic != NULL ? nic : "");
 }
@@ -61,7 +46,7 @@ void network_check(struct setup *s)
 	interfaces_check(s);
 	for (struct service_address *a = s->addresses.of; a < s->addresses.of + s->addresses.n;
 	     a++) {
-		const struct cib_primitive *p = resource_find(s->cib, a);
+		const struct cib_primitive *p = resource_with_address(s->cib, a);
 
 		if (p != NULL)
 			address_compare(s, a, p);
@@ -73,4 +58,52 @@ void network_check(struct setup *s)
 	if (!s->is_local && s->new_addresses.n > 0 && s->refusals.n == refusals &&
 	    !service_addresses_are_free(&s->new_addresses, error))
 		setup_refuse(s, "%s", error);
+}
+
+/* Whether the run has asked for nothing but addresses, and these are gone again */
+static bool is_as_before(struct setup *s)
+{
+	char why[WHY_SIZE];
+	struct cib *now;
+	bool is_gone;
+
+	if (s->n_shares > 0 || s->realm != NULL || s->continuous.n > 0 ||
+	    unfinished_is_continued(s) || !pacemaker_read(&s->operation, &now, why))
+		return false;
+	is_gone = resource_with_address(now, s->new_addresses.of) == NULL;
+	cib_free(now);
+	return is_gone;
+}
+
+/* In a new cluster, all nodes have been compared before the first change, and smbd has yet to start */
+int network_prove(struct setup *s)
+{
+	json *steps;
+	struct cib *after;
+	bool is_served = false;
+	int code;
+
+	if (s->stage != SETUP_DONE || s->new_addresses.n == 0)
+		return 0;
+	FOR_EACH_MEMBER_NODE (n, s->cib)
+		is_served |= runs_smbd(s->cib, n);
+	steps = json_object_new_array();
+	after = edit_read(s->after);
+	for (const struct service_address *a = s->new_addresses.of;
+	     a < s->new_addresses.of + s->new_addresses.n; a++) {
+		const struct cib_primitive *p = resource_with_address(after, a);
+		json *step = json_object_new_object();
+
+		json_object_array_add(steps, step);
+		add_text(step, "address", a->text);
+		add_text(step, "interface", a->nic);
+		add_text(step, "resource", p != NULL ? p->id : "");
+		add_text(step, "node", is_served ? s->node : NULL);
+	}
+	code = addresses_prove(&s->operation, steps);
+	if (code != 0 && is_as_before(s))
+		(void)unfinished_end(s);
+	cib_free(after);
+	json_object_put(steps);
+	return code;
 }

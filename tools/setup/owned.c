@@ -6,7 +6,7 @@
  * name and its tie to smbd.
  */
 #include "config.h"
-#include "cib_edit.h"
+#include "compare.h"
 
 #include <stdlib.h>
 
@@ -15,7 +15,7 @@ bool owned_has_mark(const struct cib *cib, const struct cib_primitive *p)
 {
 	FOR_EACH_CHILD (set, edit_find(cib->doc, p->id), "meta_attributes")
 		FOR_EACH_CHILD (pair, set, "nvpair")
-			if (text_is(attr_of(pair, "name"), LAYOUT_MARK))
+			if (is_same(attr_of(pair, "name"), LAYOUT_MARK))
 				return cib_is_true(attr_of(pair, "value"), false);
 	return false;
 }
@@ -59,7 +59,7 @@ void owned_find(const struct cib *cib, struct setup_owned *owned)
 		const struct cib_primitive *p = &cib->primitives[i];
 
 		if (p == cotdb || p == smbd)
-			owned->is_own[i] = owned->is_by_setup && text_is(p->provider, "cotdb");
+			owned->is_own[i] = owned->is_by_setup && is_same(p->provider, "cotdb");
 		else if (cib_is_address(p))
 			owned->is_own[i] =
 			    owned_has_mark(cib, p) ||

@@ -7,10 +7,10 @@
  * smbd in the same way, so that it is not forgotten if the run is interrupted.
  */
 #include "config.h"
-#include "cib_edit.h"
+#include "compare.h"
 
 #include <stdlib.h>
-#include "daemon/cib/cib_fetch.h"
+#include "lib/monotonic.h"
 
 #define HOLD	   "cotdb-setup"
 #define HOLD_FIRST "unfinished" /* smbd has never served */
@@ -206,28 +206,35 @@ void pacemaker_plan(struct setup *s)
 	xmlFreeDoc(released);
 }
 
-int pacemaker_read(struct setup *s, struct cib **cib)
+int pacemaker_fetch(struct setup *s, struct cib **cib)
 {
-	char error[CIB_TEXT_SIZE];
+	char why[WHY_SIZE];
 
-	return cib_fetch(cib, error, sizeof(error)) == 0
+	return pacemaker_read(&s->operation, cib, why)
 		   ? 0
-		   : tool_fail(s->t, TOOL_EXIT_FAILED, "%s", error);
+		   : tool_fail(s->t, TOOL_EXIT_FAILED, "%s", why);
 }
 
 int pacemaker_check_unchanged(struct setup *s)
 {
-	struct cib *now;
-	int code = pacemaker_read(s, &now);
+	char why[WHY_SIZE];
 
-	if (code != 0)
-		return code;
-	if (!edit_is_same(s->cib->doc, now->doc))
-		code = tool_fail(s->t, TOOL_EXIT_FAILED,
-				 "Pacemaker's configuration has changed since the plan was made; "
-				 "run this command again");
-	cib_free(now);
-	return code;
+	return pacemaker_is_unchanged(&s->operation, s->cib->doc, why)
+		   ? 0
+		   : tool_fail(s->t, TOOL_EXIT_FAILED, "%s", why);
+}
+
+int pacemaker_apply(struct setup *s, xmlDoc *before, xmlDoc *after)
+{
+	const uint64_t end_ms = monotonic_ms() + s->operation.patch_ms;
+	char why[WHY_SIZE];
+
+	if (pacemaker_change(&s->operation, before, after, why))
+		return 0;
+	if (monotonic_ms() >= end_ms)
+		return tool_fail(s->t, TOOL_EXIT_TIMEOUT,
+				 "%s (see --timeout); run this command again", why);
+	return tool_fail(s->t, TOOL_EXIT_FAILED, "%s", why);
 }
 
 int pacemaker_configure(struct setup *s)
@@ -236,8 +243,7 @@ int pacemaker_configure(struct setup *s)
 
 	if (s->owned.smbd == NULL)
 		hold_set(s->after, s->stage == SETUP_NEW ? HOLD_FIRST : HOLD_AGAIN);
-	if ((code = pacemaker_check_unchanged(s)) == 0 &&
-	    (code = edit_apply(s, s->cib->doc, s->after)) == 0 &&
+	if ((code = pacemaker_apply(s, s->cib->doc, s->after)) == 0 &&
 	    !edit_is_same(s->cib->doc, s->after))
 		report_step(s, "Pacemaker is configured");
 	return code;
@@ -246,7 +252,7 @@ int pacemaker_configure(struct setup *s)
 static int hold_change(struct setup *s, const char *hold)
 {
 	struct cib *cib;
-	int code = pacemaker_read(s, &cib);
+	int code = pacemaker_fetch(s, &cib);
 	xmlDoc *after;
 
 	if (code != 0)
@@ -254,7 +260,7 @@ static int hold_change(struct setup *s, const char *hold)
 	if (hold != NULL || hold_of(cib) != NULL) {
 		after = edit_copy(cib->doc);
 		hold_set(after, hold);
-		code = edit_apply(s, cib->doc, after);
+		code = pacemaker_apply(s, cib->doc, after);
 		xmlFreeDoc(after);
 	}
 	cib_free(cib);

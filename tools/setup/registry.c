@@ -65,7 +65,7 @@ static void unreadable_refuse(struct setup *s, const char *why)
 	const size_t n_before = s->refusals.n;
 
 	FOR_EACH_IN (problem, field(health, "problems"))
-		if (text_is(field_text(problem, "name", NULL), "database-lost"))
+		if (is_same(field_text(problem, "name", NULL), "database-lost"))
 			setup_refuse(
 			    s, "Samba's databases wait for data that no active node has. If an "
 			       "earlier cluster has used this filesystem, restore its backup with "
@@ -254,7 +254,7 @@ static void change_plan(struct setup *s, const struct registry_change *change)
 	char *text;
 
 	for (size_t i = 0; i < change->pairs.n; i++)
-		if (!text_is(change->pairs.pair[i].name, change->deleted))
+		if (!is_same(change->pairs.pair[i].name, change->deleted))
 			layout_set(&set, change->pairs.pair[i].name, change->pairs.pair[i].value);
 	text = section_text(change->section, &set, " ");
 	if (set.n > 0)

@@ -75,11 +75,11 @@ bool continuous_explains(const struct setup *s, const char *section, const char 
 			 const char *value)
 {
 	if (strcmp(name, PERSISTENT) == 0)
-		return is_persistent(s) && text_is(value, "Yes");
+		return is_persistent(s) && is_same(value, "Yes");
 	for (size_t i = 0; i < COUNT(settings); i++)
 		if (strcmp(name, settings[i].name) == 0)
 			return is_asked_for(s, section) &&
-			       text_is(value, settings[i].value ? "Yes" : "No");
+			       is_same(value, settings[i].value ? "Yes" : "No");
 	return false;
 }
 

@@ -50,11 +50,11 @@ static void file_ids_compare(struct setup *s, const struct layout_pair *wanted, 
 		      : is_modules && s->stage != SETUP_DONE ? takeover_with_fileid(now)
 							     : text_copy(now);
 
-	if (text_is(now, value) && strcmp(now, wanted->value) != 0)
+	if (is_same(now, value) && strcmp(now, wanted->value) != 0)
 		kept_add(s, wanted->name, now);
-	if (!text_is(now, value) && s->may_change_ids) {
+	if (!is_same(now, value) && s->may_change_ids) {
 		layout_set(pairs, wanted->name, value);
-	} else if (!text_is(now, value)) {
+	} else if (!is_same(now, value)) {
 		char *line = text_format(
 		    "registry: [global] lacks \"%s = %s\", but file ids must not change while smbd "
 		    "runs; to add it, stop smbd with crm resource stop, and run setup again",

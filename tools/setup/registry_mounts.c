@@ -84,7 +84,7 @@ static bool has_setups_list(const struct setup *s, size_t section)
 	return list != NULL && list[0] != '\0' &&
 	       smb_conf_text(&s->registry.effective, 0, SHARE_MOUNTS_SETTING, "")[0] == '\0' &&
 	       (in_old == 0 ||
-		!text_is(list, smb_conf_text(&s->old, in_old, SHARE_MOUNTS_SETTING, "")));
+		!is_same(list, smb_conf_text(&s->old, in_old, SHARE_MOUNTS_SETTING, "")));
 }
 
 /* Resolves the path, or else its nearest parent that exists. "": it cannot be resolved. */

@@ -4,17 +4,9 @@
  * that exists only gets its mark: any other difference is the admin's, and a new parameter would restart it.
  */
 #include "config.h"
-#include "cib_edit.h"
+#include "compare.h"
 
 #include <stdlib.h>
-
-static const struct cib_primitive *primitive_named(const struct cib *cib, const char *id)
-{
-	for (size_t i = 0; i < cib->n_primitives; i++)
-		if (text_is(cib->primitives[i].id, id))
-			return &cib->primitives[i];
-	return NULL;
-}
 
 static bool has_operation(const struct cib *cib, const struct cib_primitive *p,
 			  const struct layout_op *wanted)
@@ -22,12 +14,12 @@ static bool has_operation(const struct cib *cib, const struct cib_primitive *p,
 	for (size_t i = 0; i < p->n_ops; i++) {
 		const struct cib_op *op = &p->ops[i];
 
-		if (op->is_enabled && text_is(op->name, wanted->name) &&
+		if (op->is_enabled && is_same(op->name, wanted->name) &&
 		    cib_time_ms(op->interval, 0) == wanted->interval_s * UINT64_C(1000) &&
 		    cib_timeout_ms(cib_op_value(cib, p, op, op->name, "timeout").text, 0) ==
 			wanted->timeout_s * UINT64_C(1000) &&
 		    (!wanted->is_fenced ||
-		     text_is(cib_op_value(cib, p, op, op->name, "on-fail").text, "fence")))
+		     is_same(cib_op_value(cib, p, op, op->name, "on-fail").text, "fence")))
 			return true;
 	}
 	return false;

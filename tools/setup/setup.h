@@ -12,7 +12,7 @@
  * If there is no such reason, the run takes these steps, of which each does only what is still to be done:
  *
  *   1. Each node gets a smb.conf that points to the registry.      local.c, peers.c
- *   2. Pacemaker gets all changes at once; a new smbd is held.     pacemaker.c, cib_edit.h
+ *   2. Pacemaker gets all changes at once; a new smbd is held.     pacemaker.c, compare.h
  *   3. When cotdb serves, the registry gets settings and shares.   registry.h, takeover.h, domain.c
  *   4. smbd is released, and the result is compared again.         pacemaker.c, main.c
  *
@@ -29,6 +29,7 @@
 #include "daemon/samba/smb_conf.h"
 #include "lib/json_add.h"
 #include "lib/status/field.h"
+#include "tools/change/address_config.h"
 #include "tools/common/domain_dns.h"
 #include "tools/common/progress.h"
 #include "tools/common/service_address.h"
@@ -93,6 +94,7 @@ enum setup_stage {
 
 struct setup {
 	struct tool *t;
+	struct operation operation; /* for tools/change */
 
 	/* What is asked for */
 	char name[16];
@@ -187,6 +189,8 @@ void owned_list(const struct cib *cib, const struct setup_owned *owned, struct t
 
 /* network.c */
 void network_check(struct setup *s);
+/* After pacemaker_configure(): takes new addresses back that a finished cluster cannot serve */
+int network_prove(struct setup *s);
 
 /* storage.c */
 /* Fills s->mounts, which the other functions need */
@@ -270,7 +274,7 @@ char *peers_view(const struct setup *s);
 int peers_notify(struct setup *s);
 
 /* pacemaker.c */
-int pacemaker_read(struct setup *s, struct cib **cib);
+int pacemaker_fetch(struct setup *s, struct cib **cib);
 /* Makes s->wanted and s->after */
 void pacemaker_compare(struct setup *s);
 /* The same, and asks the scheduler about the result */
@@ -422,10 +426,6 @@ void command_file_close(struct command_file *file);
 /* The caller frees the result. NULL, with errno: the file cannot be read. */
 char *file_text(const char *path);
 bool command_exists(const char *name);
-static inline bool text_is(const char *a, const char *b)
-{
-	return a != NULL && b != NULL && strcmp(a, b) == 0;
-}
 void texts_add_once(struct texts *list, const char *text);
 /* As texts_add_once(), for a list that may have some texts for each share */
 void kept_add_once(struct setup *s, const char *text);

@@ -39,7 +39,7 @@ int sid_record(struct setup *s)
 	if ((sid = sid_of(local_cluster_conf())) == NULL)
 		return tool_fail(s->t, TOOL_EXIT_FAILED,
 				 "the server has no SID; see why net getlocalsid fails");
-	if (!text_is(recorded, sid))
+	if (!is_same(recorded, sid))
 		code = command_change(
 		    s,
 		    recorded != NULL && !s->is_takeover

@@ -19,7 +19,7 @@ static bool mount_point_resolve(const struct setup *s, const struct cib_primitiv
 {
 	const char *directory = cib_param(p, "directory").text;
 
-	if (!text_is(p->type, "Filesystem") || directory == NULL || directory[0] != '/')
+	if (!is_same(p->type, "Filesystem") || directory == NULL || directory[0] != '/')
 		return false;
 	mounts_resolve(&s->mounts, directory, resolved);
 	return true;
@@ -253,7 +253,7 @@ static void base_offer(struct setup *s, struct setup_storage candidate, bool *is
 	const struct cib_primitive *smbd = s->owned.smbd;
 
 	if (*is_certain || candidate.mount_point == NULL ||
-	    text_is(candidate.mount_point, s->base.mount_point) ||
+	    is_same(candidate.mount_point, s->base.mount_point) ||
 	    (candidate.is_single ? smbd != NULL && smbd->clone_id != NULL : has_single_group(s)))
 		return;
 	*is_certain =
@@ -492,7 +492,7 @@ void storage_dependency_check(struct setup *s)
 			     "smbd does not depend on %s, which mounts %s; add an order and a "
 			     "colocation first",
 			     mount->id, s->storage.mount_point);
-	else if (mount == NULL && !text_is(s->storage.mount_point, s->base.mount_point))
+	else if (mount == NULL && !is_same(s->storage.mount_point, s->base.mount_point))
 		setup_refuse(
 		    s,
 		    "smbd does not depend on %s; let Pacemaker mount it before smbd, or add "

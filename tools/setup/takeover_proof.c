@@ -55,7 +55,7 @@ static bool is_root_only(const struct samba_difference *d)
 
 static bool is_off(const struct samba_difference *d)
 {
-	return text_is(d->after, "No");
+	return is_same(d->after, "No");
 }
 
 static bool is_zero(const struct samba_difference *d)
@@ -129,7 +129,7 @@ static bool difference_accept(struct proof *p, const struct samba_difference *d)
 	if (strcmp(d->name, "bind interfaces only") == 0)
 		return p->s->interfaces == NULL;
 	if (strcmp(d->name, "username map") == 0)
-		return text_is(d->after, p->s->map_copy);
+		return is_same(d->after, p->s->map_copy);
 	if (takeover_leaves_out(d->name) || strcmp(d->name, SMB_SID_SETTING) == 0 ||
 	    strcmp(d->name, NONLOCAL_SETTING) == 0 || strcmp(d->name, PER_USER_SETTING) == 0 ||
 	    continuous_explains(p->s, d->section, d->name, d->after))

@@ -107,7 +107,7 @@ static const char *cluster_filesystem(const struct setup *s)
 	for (size_t i = 0; mount == NULL && i < s->n_shares; i++)
 		mount = storage_mount_point(s, s->share[i].path);
 	for (size_t i = 0; mount == NULL && i < s->cib->n_primitives; i++)
-		if (text_is(s->cib->primitives[i].type, "Filesystem"))
+		if (is_same(s->cib->primitives[i].type, "Filesystem"))
 			mount = storage_mount_point(
 			    s, cib_param(&s->cib->primitives[i], "directory").text);
 	return mount;
@@ -264,7 +264,7 @@ static void per_user_take(struct setup *s, size_t section, struct texts *left)
 	char *why = per_user_place(s, section, path);
 
 	if (why == NULL && s->n_shares > 0 && storage_mount_point(s, s->share->path) != NULL &&
-	    !text_is(storage_mount_point(s, path), storage_mount_point(s, s->share->path)))
+	    !is_same(storage_mount_point(s, path), storage_mount_point(s, s->share->path)))
 		why =
 		    text_format("%s is on another filesystem than [%s]; add it later with net conf",
 				path, s->share->name);

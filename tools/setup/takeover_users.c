@@ -77,7 +77,7 @@ static int user_compare(void *arg, const struct cotdb_record *r)
 {
 	TDB_DATA key = { (unsigned char *)(uintptr_t)r->key.p, r->key.len_bytes }, old;
 	struct comparison *c = arg;
-	bool is_same;
+	bool is_equal;
 
 	if (r->len_bytes == 0 || !is_user(key))
 		return 0;
@@ -85,9 +85,9 @@ static int user_compare(void *arg, const struct cotdb_record *r)
 		return -EEXIST;
 	c->n_cluster++;
 	old = tdb_fetch(c->old, key);
-	is_same = old.dsize == r->len_bytes && memcmp(old.dptr, r->data, old.dsize) == 0;
+	is_equal = old.dsize == r->len_bytes && memcmp(old.dptr, r->data, old.dsize) == 0;
 	free(old.dptr);
-	return is_same ? 0 : -EEXIST;
+	return is_equal ? 0 : -EEXIST;
 }
 
 /* Returns 0; -EEXIST if the cluster has users, and not exactly those in that file; or another -errno */

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* undo.c: --undo, for Pacemaker: it deletes what owned.c finds. No file of a share or database is deleted. */
 #include "config.h"
-#include "cib_edit.h"
+#include "compare.h"
 
 #include <stdlib.h>
 #include "daemon/cib/cib_graph.h"
@@ -25,7 +25,7 @@ static bool is_needed(const struct texts *own, const xmlNode *n)
 	FOR_EACH_CHILD (set, n, "resource_set")
 		FOR_EACH_CHILD (member, set, "resource_ref")
 			is_dependent |= is_foreign(own, attr_of(member, "id")) &&
-					!text_is(attr_of(member, "id"), constraint_base(n));
+					!is_same(attr_of(member, "id"), constraint_base(n));
 	return is_dependent;
 }
 
@@ -163,8 +163,7 @@ int undo_resources(struct setup *s)
 	if (s->stage == SETUP_NEW)
 		return 0;
 	owned_list(s->cib, &s->owned, &ids);
-	if ((code = pacemaker_check_unchanged(s)) == 0)
-		code = edit_apply(s, s->cib->doc, s->after);
+	code = pacemaker_apply(s, s->cib->doc, s->after);
 	if (code == 0 && (code = wait_for_stop(s, &ids)) == 0 && (code = objects_delete(s)) == 0)
 		report_step(s, "the resources are deleted");
 	texts_free(&ids);

@@ -52,11 +52,11 @@ static bool is_dropped(const char *name)
 static bool is_same_map(const struct setup *s, const char *copy)
 {
 	char *before = takeover_map_text(s), *now = file_text(copy);
-	const bool is_same = now != NULL && strcmp(before != NULL ? before : "", now) == 0;
+	const bool is_equal = now != NULL && strcmp(before != NULL ? before : "", now) == 0;
 
 	free(now);
 	free(before);
-	return is_same;
+	return is_equal;
 }
 
 /* The take-over turns usershares off only if there are some */
@@ -92,7 +92,7 @@ static void change_note(const struct samba_difference *d, void *arg)
 
 static bool is_default(const struct way_back *b, const struct smb_setting *at)
 {
-	return text_is(smb_conf_text(&b->defaults, 0, at->name, NULL), at->value);
+	return is_same(smb_conf_text(&b->defaults, 0, at->name, NULL), at->value);
 }
 
 /* "printing" resets the print commands, so it has to come before them (handle_printing()) */
@@ -170,7 +170,7 @@ static void difference_close(const struct samba_difference *d, void *arg)
 	if (d->section_after == SAMBA_NO_SECTION)
 		texts_add(b->lost, "smb.conf cannot hold a share named [%s]", d->section);
 	else if (d->name != NULL && !is_old_servers(b, d->name) && !is_dropped(d->name) &&
-		 !(strcmp(d->name, "available") == 0 && text_is(d->after, "No")))
+		 !(strcmp(d->name, "available") == 0 && is_same(d->after, "No")))
 		share_close(b, d->section, d->name, "would have another value in smb.conf");
 }
 
@@ -209,8 +209,8 @@ static void omissions_name(const struct way_back *b)
 				  "[%s] of the old smb.conf is left out, because the cluster does "
 				  "not have it",
 				  old->sections[i].name);
-	if (text_is(smb_conf_text(b->cluster, 0, USERSHARES, "0"), "0") &&
-	    !text_is(smb_conf_text(old, 0, USERSHARES, "0"), "0"))
+	if (is_same(smb_conf_text(b->cluster, 0, USERSHARES, "0"), "0") &&
+	    !is_same(smb_conf_text(old, 0, USERSHARES, "0"), "0"))
 		texts_add(b->lost, "usershares stay off, as in the cluster");
 	if (strstr(map, "/" SETUP_MAP) != NULL)
 		texts_add(b->lost, "the username map stays in %s, so keep that file", map);

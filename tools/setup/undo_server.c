@@ -70,9 +70,9 @@ static bool has_newest_replicas(json *status)
 {
 	FOR_EACH_IN (database, field(status, "databases"))
 		for (size_t i = 0; i <= COUNT(databases); i++)
-			if (text_is(field_text(database, "name", NULL),
+			if (is_same(field_text(database, "name", NULL),
 				    i < COUNT(databases) ? databases[i] : REGISTRY) &&
-			    !text_is(field_text(database, "state", "ok"), "ok"))
+			    !is_same(field_text(database, "state", "ok"), "ok"))
 				return false;
 	return field_bool(status, "is_active", false);
 }
@@ -84,7 +84,7 @@ static const char *own_attribute(const struct setup *s)
 
 	if (s->stage == SETUP_DONE && s->is_cotdb_active)
 		return s->has_newest_replicas ? persistent_dir(s) : OUTDATED;
-	if (s->stage == SETUP_DONE && text_is(now, UNSERVED))
+	if (s->stage == SETUP_DONE && is_same(now, UNSERVED))
 		return OUTDATED;
 	if (now != NULL)
 		return now;
@@ -159,7 +159,7 @@ static enum replicas replicas_of(const struct setup *s, const struct picture *pi
 	json *status;
 
 	FOR_EACH_NODE (n, picture)
-		if (n->status != NULL && text_is(n->name, name) &&
+		if (n->status != NULL && is_same(n->name, name) &&
 		    field_bool(n->status, "is_active", false))
 			return replicas_by_status(n->status);
 	if (picture->own != NULL || !is_started_elsewhere(s, name))
@@ -217,7 +217,7 @@ int undo_server_begin(struct setup *s)
 			value = own_attribute(s);
 		else if (replicas[i] == REPLICAS_NEWEST)
 			value = theirs;
-		if (is_any_active || now == NULL || text_is(now, UNSERVED))
+		if (is_any_active || now == NULL || is_same(now, UNSERVED))
 			code = attribute_set(s, node, value);
 	}
 	picture_end(&picture);
@@ -235,7 +235,7 @@ int undo_server_prepare(struct setup *s)
 int undo_server_forget(struct setup *s)
 {
 	struct cib *cib;
-	int code = pacemaker_read(s, &cib);
+	int code = pacemaker_fetch(s, &cib);
 
 	if (code != 0)
 		return code;

@@ -50,7 +50,7 @@ void unfinished_find(struct setup *s)
 		setup_refuse(s, "an earlier setup is unfinished; %s%s",
 			     is_known ? "continue it with: " : "repeat it with all its options",
 			     is_known ? noted : "");
-	if (text_is(noted, own))
+	if (is_same(noted, own))
 		texts_add(&s->plan, "finish this command, which was interrupted");
 	else if (noted != NULL)
 		texts_add(&s->plan, "give up whatever else the interrupted command was to do%s%s",
@@ -69,7 +69,7 @@ int property_set(struct setup *s, const char *name, const char *value)
 int unfinished_begin(struct setup *s)
 {
 	char *command = command_own(s);
-	int code = text_is(command_noted(s), command) ? 0 : property_set(s, PROPERTY, command);
+	int code = is_same(command_noted(s), command) ? 0 : property_set(s, PROPERTY, command);
 
 	free(command);
 	return code;

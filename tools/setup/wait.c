@@ -3,16 +3,12 @@
 #include "config.h"
 #include "setup.h"
 
-#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include "lib/monotonic.h"
 #include "tools/check/survey.h"
-#include "tools/common/progress.h"
 #include "tools/cotdb/health/picture.h"
 
-#define POLL_MS	  250
-#define REMIND_MS 15000U
 #define FAILED_MS 3000U /* a failure that was just cleared stays in the CIB for a moment */
 
 struct tally {
@@ -152,41 +148,42 @@ static void stops_count(const struct setup *s, const struct cib *cib, const void
 	}
 }
 
+struct counting {
+	struct setup *s;
+	const char *verb;
+	count *each;
+	const void *arg;
+};
+
+static bool all_are_done(void *arg, struct verdict *v)
+{
+	const struct counting *c = arg;
+	struct tally y = { .done = 0 };
+	struct cib *cib;
+
+	if (!pacemaker_read(&c->s->operation, &cib, v->why)) {
+		v->is_final = true;
+		return false;
+	}
+	c->each(c->s, cib, c->arg, &y);
+	cib_free(cib);
+	if (y.done == y.total)
+		return true;
+	v->done = y.done;
+	v->total = y.total;
+	if (y.failed[0] == '\0')
+		return not_yet(v, "the %s of %s is pending", c->verb, y.awaited);
+	v->grace_ms = FAILED_MS;
+	return not_yet(v, "%s", y.failed);
+}
+
 static int wait_until(struct setup *s, const char *verb, count *each, const void *arg)
 {
-	uint64_t remind_ms = monotonic_ms() + REMIND_MS, unfailed_ms = monotonic_ms();
+	const struct wait w = { s->t, s->t->deadline_ms, "setup is unfinished",
+				"; see crm_mon -1rf and cotdb status, and run this command again "
+				"to continue" };
 
-	for (;; (void)poll(NULL, 0, POLL_MS)) {
-		struct tally y = { .done = 0 };
-		struct cib *cib;
-		int code = pacemaker_read(s, &cib);
-
-		if (code != 0)
-			return code;
-		each(s, cib, arg, &y);
-		cib_free(cib);
-		if (y.done == y.total)
-			return 0;
-		if (y.failed[0] == '\0')
-			unfailed_ms = monotonic_ms();
-		else if (monotonic_ms() >= unfailed_ms + FAILED_MS)
-			return tool_fail(
-			    s->t, TOOL_EXIT_FAILED,
-			    "%s; correct what crm_mon -1rf reports, and run this command "
-			    "again",
-			    y.failed);
-		if (tool_left_ms(s->t) == 0)
-			return tool_fail(
-			    s->t, TOOL_EXIT_TIMEOUT,
-			    "still waiting for the %s of %s; see crm_mon -1rf and cotdb "
-			    "status, and run this command again to continue",
-			    verb, y.awaited);
-		progress_show(s->t, "waiting for", y.awaited, y.done, y.total);
-		if (!progress_is_shown(s->t) && monotonic_ms() >= remind_ms) {
-			report_step(s, "waiting for the %s of %s", verb, y.awaited);
-			remind_ms += REMIND_MS;
-		}
-	}
+	return wait_for(&w, all_are_done, &(struct counting){ s, verb, each, arg });
 }
 
 int wait_for_cotdb(struct setup *s)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* wanted.c: describes the wanted cluster to tools/layout: what was asked for, and what the cluster has already */
 #include "config.h"
-#include "cib_edit.h"
+#include "compare.h"
 
 #include <stdlib.h>
 #include "daemon/cib/cib_corosync.h"
@@ -25,7 +25,7 @@ static void surroundings_describe(const struct cib *cib, struct layout_spec *spe
 		const char *kind;
 
 		spec->has_remote_nodes |= p->is_in_bundle || cib_remote_node(cib, p, &kind) != NULL;
-		if (text_is(p->type, "controld"))
+		if (is_same(p->type, "controld"))
 			spec->dlm = p->clone_id;
 	}
 	spec->monitor_timeout_s = monitor_timeout_s();
@@ -156,7 +156,7 @@ struct layout_plan wanted_objects(struct setup *s)
 
 	if (addresses == NULL)
 		abort();
-	spec.n_filesystems = mount != NULL && !text_is(fs.id, spec.ids.group);
+	spec.n_filesystems = mount != NULL && !is_same(fs.id, spec.ids.group);
 	spec.n_addresses = addresses_list(s, addresses, &ids);
 	surroundings_describe(s->cib, &spec);
 	addresses_keep(&plan, &spec);

@@ -44,7 +44,7 @@ void winbindd_compare(struct setup *s)
 int winbindd_set(struct setup *s)
 {
 	struct cib *cib;
-	int code = pacemaker_read(s, &cib);
+	int code = pacemaker_fetch(s, &cib);
 
 	if (code != 0)
 		return code;

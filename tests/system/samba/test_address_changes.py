@@ -19,6 +19,11 @@ primitive p_ip{k} IPaddr2 params ip=10.77.0.20{k} cidr_netmask=24 nic=eth0 meta 
 primitive p_other{k} ocf:pacemaker:Dummy
 group g_{k} p_ip{k} p_other{k}
 colocation l_{k} inf: g_{k} c_smbd""" for k in (1, 2))
+FOLLOWERS = "".join(f"""
+primitive p_ip{k} IPaddr2 params ip=10.77.0.20{k} cidr_netmask=24 nic=eth0 meta resource-stickiness=200
+primitive p_other{k} ocf:pacemaker:Dummy meta allow-migrate=MIGRATES
+colocation l_other{k} inf: p_other{k} p_ip{k}
+colocation l_{k} inf: p_ip{k} c_smbd""" for k in (1, 2))
 RELEASE_0_4 = """
 primitive p_ip1 IPaddr2 params ip=10.77.0.201 cidr_netmask=24 nic=eth0 op monitor interval=10s \\
     meta resource-stickiness=200
@@ -188,11 +193,13 @@ def test_each_subnet_is_balanced_and_nothing_moves_back(cluster):
 
 
 @pytest.mark.seconds(600)
-def test_balance_names_what_moves_with_an_address(cluster):
+@pytest.mark.parametrize("statements", [GROUPS, *(FOLLOWERS.replace("MIGRATES", x) for x in ("false", "true"))],
+                         ids=["group", "colocation", "live-migration"])
+def test_balance_names_what_moves_with_an_address(cluster, statements):
     c = cluster(2, *OPTIONS)
     addresses_drop(c)
-    c.sh(1, f"crm_standby --update on --node {c.name(2)} && echo '{GROUPS}' | crm configure load update - && "
-            f"{SETTLE} && crm_standby --delete --node {c.name(2)} && {SETTLE}", 200)
+    c.sh(1, f"crm_standby --update on --node {c.name(2)} && echo '{statements}' | crm configure load update - "
+            f"&& {SETTLE} && crm_standby --delete --node {c.name(2)} && {SETTLE}", 200)
     cotdb(c, 2, "wait-serving")
     move, = cotdb(c, 1, "addresses balance --yes")["moves"]
     other, = move["also_moves"]

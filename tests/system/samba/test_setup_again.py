@@ -2,6 +2,7 @@
 """`cotdb setup` on a cluster that it has made, or begun to make: it mends what is missing, and leaves the rest."""
 import collections
 import re
+import time
 
 import pytest
 
@@ -289,4 +290,27 @@ END""", 200)
                             "Pacemaker: update the constraints o_ips"] and not done["kept"]
     assert c.sh(1, history, 200) == before, "Pacemaker has done nothing"
     assert sorted(c.sh(1, PARTS).splitlines()) == sorted(today.splitlines())
+    expect_no_finding(c, 1)
+
+
+@pytest.mark.seconds(600)
+def test_it_changes_a_cluster_as_the_other_commands_do(cluster):
+    c = begin(cluster, 2)
+    prepare_by_hand(c)
+    answer(c, 1, SETUP + " --yes")
+    before = c.sh(1, PARTS)
+
+    hold = f"cotdb-temporary-{int(time.time()) + 600}-1-0"
+    c.configure(f"location {hold} p_ip1 0: {c.name(1)}")
+    for command in "cotdb setup --address 10.77.0.203", "cotdb setup --undo":
+        refuses(c, command, "another cotdb command is at work")
+    assert answer(c, 1, "cotdb setup --yes")["plan"] == []
+    c.delete(hold)
+
+    c.sh(1, "ip link add pub0 type veth peer name cable && ip link set pub0 up && ip link set cable up")
+    failed = answer(c, 1, "cotdb setup --address 10.78.0.1/24 --interface pub0 --yes", 1)
+    assert f"{c.name(2)} has no interface pub0" in failed["error"]["text"]
+    assert sorted(c.sh(1, PARTS).splitlines()) == sorted(before.splitlines())
+    assert "setup-unfinished" not in health_problems(c, 1)
+    answer(c, 1, "cotdb setup --address 10.77.0.203 --yes")
     expect_no_finding(c, 1)

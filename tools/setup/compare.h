@@ -1,32 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* cib_edit.h: a copy of the CIB with the changes that a run wants, and how these get into the cluster */
-#ifndef COTDB_SETUP_CIB_EDIT_H
-#define COTDB_SETUP_CIB_EDIT_H
+/* compare.h: what a run changes in Pacemaker's configuration, and what would follow from that */
+#ifndef COTDB_SETUP_COMPARE_H
+#define COTDB_SETUP_COMPARE_H
 
-#include "daemon/cib/cib_xml.h"
 #include "setup.h"
-#include "tools/layout/layout.h"
+#include "tools/change/edit.h"
 
-/* cib_edit.c. These end the program when there is no memory. A document or text is the caller's to free. */
-xmlDoc *edit_copy(xmlDoc *doc);
-/* The document with the plan's objects, in place of those of the same ids. Takes doc; NULL is an empty one. */
-xmlDoc *edit_merge(xmlDoc *doc, const struct layout_plan *plan);
-/* The caller's until cib_free() */
-struct cib *edit_read(xmlDoc *doc);
-/* name: "resources" or "constraints" */
-xmlNode *edit_section(xmlDoc *doc, const char *name);
-/* The resource or constraint of that id; NULL: there is none */
-xmlNode *edit_find(xmlDoc *doc, const char *id);
-/* Whether any element has that id, or one that is derived from it */
-bool edit_has_id(xmlDoc *doc, const char *id);
-void edit_delete(xmlNode *n);
-/* Sets a meta attribute in the resource's own sets; value NULL deletes it */
-void edit_meta(xmlNode *resource, const char *name, const char *value);
-/* Whether resources and constraints are the same in both */
-bool edit_is_same(xmlDoc *a, xmlDoc *b);
-/* Applies what differs between the two to the cluster, in one transaction. Returns 0, or the exit code after
- * tool_fail(). */
-int edit_apply(struct setup *s, xmlDoc *before, xmlDoc *after);
+/* pacemaker.c: pacemaker_change(), with an exit code */
+int pacemaker_apply(struct setup *s, xmlDoc *before, xmlDoc *after);
 
 /* wanted.c: the objects that the cluster should have. The caller ends them with layout_free(). */
 struct layout_plan wanted_objects(struct setup *s);

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* cib_edit.c: see cib_edit.h */
+/* edit.c: see edit.h */
 #include "config.h"
-#include "cib_edit.h"
+#include "edit.h"
 
 #include <libxml/parser.h>
 #include <stdlib.h>
-#include "tools/common/run.h"
+#include "tools/common/text_list.h"
 
-static char *element_text(xmlNode *n)
+char *edit_text(xmlNode *n)
 {
 	xmlBuffer *buffer = xmlBufferCreate();
 	char *text;
@@ -34,13 +34,13 @@ static xmlDoc *doc_parse(char *text)
 
 xmlDoc *edit_copy(xmlDoc *doc)
 {
-	return doc_parse(element_text(xmlDocGetRootElement(doc)));
+	return doc_parse(edit_text(xmlDocGetRootElement(doc)));
 }
 
 xmlDoc *edit_merge(xmlDoc *doc, const struct layout_plan *plan)
 {
 	char *text =
-	    doc != NULL ? element_text(xmlDocGetRootElement(doc)) : text_copy("<configuration/>");
+	    doc != NULL ? edit_text(xmlDocGetRootElement(doc)) : text_copy("<configuration/>");
 	xmlDoc *merged = doc_parse(layout_merge(plan, text, strlen(text)));
 
 	free(text);
@@ -72,7 +72,7 @@ static xmlNode *member_find(const xmlNode *parent, const char *id)
 				    is_element(n, "master") || is_element(n, "bundle");
 		xmlNode *inner = is_container ? member_find(n, id) : NULL;
 
-		if (inner != NULL || text_is(attr_of(n, "id"), id))
+		if (inner != NULL || attr_is(n, "id", id))
 			return inner != NULL ? inner : n;
 	}
 	return NULL;
@@ -132,7 +132,7 @@ void edit_meta(xmlNode *resource, const char *name, const char *value)
 	FOR_EACH_CHILD (set, resource, "meta_attributes") {
 		for (xmlNode *n = child_of(set, "nvpair"), *next; n != NULL; n = next) {
 			next = next_of(n->next, "nvpair");
-			if (text_is(attr_of(n, "name"), name))
+			if (attr_is(n, "name", name))
 				edit_delete(n);
 		}
 		if (plain == NULL && attr_of(set, "id") != NULL && child_of(set, "rule") == NULL)
@@ -150,45 +150,15 @@ void edit_meta(xmlNode *resource, const char *name, const char *value)
 
 static bool section_is_same(xmlDoc *a, xmlDoc *b, const char *name)
 {
-	char *one = element_text(edit_section(a, name)),
-	     *other = element_text(edit_section(b, name));
-	bool is_same = strcmp(one, other) == 0;
+	char *one = edit_text(edit_section(a, name)), *other = edit_text(edit_section(b, name));
+	bool is_equal = strcmp(one, other) == 0;
 
 	free(one);
 	free(other);
-	return is_same;
+	return is_equal;
 }
 
 bool edit_is_same(xmlDoc *a, xmlDoc *b)
 {
 	return section_is_same(a, b, "resources") && section_is_same(a, b, "constraints");
-}
-
-static struct command_file doc_offer(xmlDoc *doc)
-{
-	char *text = element_text(xmlDocGetRootElement(doc));
-	struct command_file file = command_file_open(text);
-
-	free(text);
-	return file;
-}
-
-/* A patch without versions applies whatever has happened to the status meanwhile. crm_diff exits with 1 if the two
- * differ. */
-int edit_apply(struct setup *s, xmlDoc *before, xmlDoc *after)
-{
-	struct command_file old = doc_offer(before), new = doc_offer(after);
-	struct run r = run_function(
-	    run_exec, WORDS("crm_diff", "--no-version", "--original", old.path, "--new", new.path),
-	    command_query_ms());
-	int code = 0;
-
-	if (r.output != NULL && strstr(r.output, "<diff") != NULL)
-		code = command_change(s, WORDS("cibadmin", "--patch", "--xml-pipe"), r.output);
-	else if (r.failure[0] != '\0')
-		code = tool_fail(s->t, TOOL_EXIT_FAILED, "crm_diff has failed: %s", r.failure);
-	free(r.output);
-	command_file_close(&old);
-	command_file_close(&new);
-	return code;
 }

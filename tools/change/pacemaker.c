@@ -4,7 +4,7 @@
  * program can be given a time limit. XML is passed in files without a name, because it may hold passwords.
  */
 #include "config.h"
-#include "operate.h"
+#include "change.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -18,13 +18,15 @@ unsigned int answer_ms(const struct operation *o)
 {
 	unsigned int ms = o->t->timeout_ms;
 
+	if (o->answer_ms != 0)
+		return o->answer_ms;
 	return ms < ANSWER_MIN_MS ? ANSWER_MIN_MS : ms > ANSWER_MAX_MS ? ANSWER_MAX_MS : ms;
 }
 
-static bool cibadmin_change(const struct operation *o, const char *const *argv, const char *input,
+static bool cibadmin_change(unsigned int limit_ms, const char *const *argv, const char *input,
 			    char why[WHY_SIZE])
 {
-	struct run r = run_program(argv, slice_of(input, strlen(input)), answer_ms(o));
+	struct run r = run_program(argv, slice_of(input, strlen(input)), limit_ms);
 
 	if (r.failure[0] != '\0')
 		run_explain(&r, argv[0], why, WHY_SIZE);
@@ -47,26 +49,14 @@ bool pacemaker_read(const struct operation *o, struct cib **cib, char why[WHY_SI
 	return is_read;
 }
 
-char *xml_text(xmlNode *n)
-{
-	xmlBuffer *buffer = xmlBufferCreate();
-	char *text;
-
-	if (buffer == NULL || xmlNodeDump(buffer, n->doc, n, 0, 0) < 0)
-		abort();
-	text = text_copy((const char *)xmlBufferContent(buffer));
-	xmlBufferFree(buffer);
-	return text;
-}
-
 /* A modification fails if its XPath matches nothing, and adds the children that the match lacks (cib_process_xpath() of
  * Pacemaker 2.1.5 and 3.0). */
 bool pacemaker_modify(const struct operation *o, const char *xpath, xmlNode *change,
 		      char why[WHY_SIZE])
 {
 	const char *const argv[] = { "cibadmin", "--modify", "--xpath", xpath, "--xml-pipe", NULL };
-	char *xml = xml_text(change);
-	bool is_done = cibadmin_change(o, argv, xml, why);
+	char *xml = edit_text(change);
+	bool is_done = cibadmin_change(answer_ms(o), argv, xml, why);
 
 	free(xml);
 	return is_done;
@@ -89,31 +79,55 @@ bool pacemaker_delete(const struct operation *o, const char *xpath, char why[WHY
 		"cibadmin", "--delete-all", "--force", "--xpath", xpath, NULL
 	};
 
-	return cibadmin_change(o, argv, "", why);
+	return cibadmin_change(answer_ms(o), argv, "", why);
+}
+
+bool pacemaker_is_unchanged(const struct operation *o, xmlDoc *planned_on, char why[WHY_SIZE])
+{
+	struct cib *now;
+	bool is_unchanged;
+
+	if (!pacemaker_read(o, &now, why))
+		return false;
+	is_unchanged = edit_is_same(planned_on, now->doc);
+	if (!is_unchanged)
+		(void)snprintf(why, WHY_SIZE,
+			       "Pacemaker's configuration has changed since the plan was made; run "
+			       "this command again");
+	cib_free(now);
+	return is_unchanged;
 }
 
 /* A patch without versions applies whatever has happened to the status meanwhile. crm_diff exits with 1 if the two
  * differ. */
-bool pacemaker_change(const struct operation *o, xmlDoc *after, char why[WHY_SIZE])
+static bool patch_apply(const struct operation *o, const char *old, const char *new,
+			char why[WHY_SIZE])
 {
 	static const char *const apply[] = { "cibadmin", "--patch", "--xml-pipe", NULL };
-	char *old = xml_text(xmlDocGetRootElement(o->state.cib->doc));
-	char *new = xml_text(xmlDocGetRootElement(after));
 	int old_fd = fd_memory_of(old, strlen(old));
 	char *old_path = text_format("/proc/%d/fd/%d", (int)getpid(), old_fd);
 	const char *const compare[] = { "crm_diff", "--no-version",    "--original", old_path,
 					"--new",    "/proc/self/fd/0", NULL };
 	struct run r = run_program(compare, slice_of(new, strlen(new)), answer_ms(o));
-	bool is_done = r.output != NULL && strstr(r.output, "<diff") != NULL;
+	bool is_done = r.failure[0] == '\0';
 
-	if (is_done)
-		is_done = cibadmin_change(o, apply, r.output, why);
-	else
-		(void)snprintf(why, WHY_SIZE, "crm_diff failed (%s)",
-			       r.failure[0] != '\0' ? r.failure : "no difference");
+	if (r.output != NULL && strstr(r.output, "<diff") != NULL)
+		is_done = cibadmin_change(o->patch_ms != 0 ? o->patch_ms : answer_ms(o), apply,
+					  r.output, why);
+	else if (!is_done)
+		run_explain(&r, compare[0], why, WHY_SIZE);
 	free(r.output);
 	free(old_path);
 	(void)close(old_fd);
+	return is_done;
+}
+
+bool pacemaker_change(const struct operation *o, xmlDoc *before, xmlDoc *after, char why[WHY_SIZE])
+{
+	char *old = edit_text(xmlDocGetRootElement(before));
+	char *new = edit_text(xmlDocGetRootElement(after));
+	bool is_done = pacemaker_is_unchanged(o, before, why) && patch_apply(o, old, new, why);
+
 	free(new);
 	free(old);
 	return is_done;

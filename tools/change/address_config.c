@@ -118,7 +118,7 @@ void bans_drop(xmlDoc *doc, const char *id)
 {
 	char *alternative = alternative_of(id);
 
-	FOR_EACH_CHILD (location, section_of(doc, "constraints"), "rsc_location") {
+	FOR_EACH_CHILD (location, edit_section(doc, "constraints"), "rsc_location") {
 		const char *pattern = ban_pattern(location);
 		const char *at = pattern != NULL ? alternative_find(pattern, alternative) : NULL;
 
@@ -314,8 +314,7 @@ static void aparts_renew(struct insertion *in)
 			score = text_copy(attr_of(n, "score"));
 		has_any = true;
 		if (layout_find(&in->plan, attr_of(n, "id")) == NULL) {
-			xmlUnlinkNode(n);
-			xmlFreeNode(n);
+			edit_delete(n);
 		}
 	}
 	for (size_t i = 0; i < in->plan.n; i++)
@@ -447,7 +446,7 @@ static void constraints_extend(struct insertion *in, xmlNode *order, xmlNode *pl
 /* The caller frees the result. */
 static xmlDoc *plan_merge(const struct insertion *in, json *steps)
 {
-	char *old = xml_text(xmlDocGetRootElement(in->doc));
+	char *old = edit_text(xmlDocGetRootElement(in->doc));
 	char *text = layout_merge(&in->kept, old, strlen(old));
 	xmlDoc *after = text == NULL ? NULL
 				     : xmlReadMemory(text, (int)strlen(text), NULL, "UTF-8",
@@ -456,7 +455,7 @@ static xmlDoc *plan_merge(const struct insertion *in, json *steps)
 
 	if (after == NULL)
 		abort();
-	resources = section_of(after, "resources");
+	resources = edit_section(after, "resources");
 	group = child_named(resources, "group", in->smbd->group_id);
 	FOR_EACH_IN (step, group != NULL ? steps : NULL) {
 		xmlNode *address =
@@ -475,7 +474,7 @@ xmlDoc *addresses_insert(const struct cluster_state *state, const struct cib_pri
 {
 	struct insertion in = { .state = state,
 				.smbd = smbd,
-				.doc = cluster_state_copy_cib(state),
+				.doc = edit_copy(state->cib->doc),
 				.old = xmlHashCreate(0) };
 	bool is_group = smbd->clone_id == NULL && smbd->group_id != NULL, is_short;
 	xmlNode *order = NULL, *place = NULL;
@@ -484,7 +483,7 @@ xmlDoc *addresses_insert(const struct cluster_state *state, const struct cib_pri
 	in.list = calloc(state->cib->n_primitives + SERVICE_ADDRESSES_MAX, sizeof(*in.list));
 	if (in.list == NULL || in.old == NULL)
 		abort();
-	in.constraints = section_of(in.doc, "constraints");
+	in.constraints = edit_section(in.doc, "constraints");
 	in.spec =
 	    (struct layout_spec){ .is_active_passive = is_group,
 				  .is_marked = true,

@@ -1,66 +1,28 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* cluster_state.c: what the cluster does now, and what Pacemaker's scheduler would do next */
 #include "config.h"
-#include "operate.h"
+#include "change.h"
 
 #include "daemon/cib/cib_operation.h"
 #include "lib/monotonic.h"
-#include "tools/check/scheduler.h"
 #include "tools/cotdb/ask.h"
 
 _Static_assert(WHY_SIZE >= SCHEDULER_ERROR_SIZE, "the scheduler's error is passed on");
 
 /* ---- the scheduler ---- */
 
-/* An instance of a clone may have ":0" and the like behind its id */
-static void action_note(struct forecast *f, xmlNode *op)
+bool forecast_make(const struct operation *o, xmlDoc *cib, struct transition *f, char why[WHY_SIZE])
 {
-	const xmlNode *primitive = child_of(op, "primitive");
-	const char *id = primitive != NULL ? attr_of(primitive, "id") : NULL;
-	xmlChar *name = id != NULL ? xmlCharStrndup(id, (int)strcspn(id, ":")) : NULL;
-
-	(void)xmlHashAddEntry3(f->actions, BAD_CAST attr_of(op, "operation"), name,
-			       BAD_CAST attr_of(op, "on_node"), op);
-	xmlFree(name);
+	return transition_ask(cib, monotonic_ms() + answer_ms(o), f, why);
 }
 
-bool forecast_make(const struct operation *o, xmlDoc *cib, struct forecast *f, char why[WHY_SIZE])
+bool will_run(const struct transition *f, const struct cib_primitive *p, const struct cib_node *n)
 {
-	*f = (struct forecast){ scheduler_ask(cib, monotonic_ms() + answer_ms(o), why),
-				xmlHashCreate(64) };
-	if (f->actions == NULL)
-		abort();
-	FOR_EACH_CHILD (synapse, xmlDocGetRootElement(f->graph), "synapse")
-		FOR_EACH_CHILD (op, child_of(synapse, "action_set"), "rsc_op")
-			action_note(f, op);
-	return f->graph != NULL;
+	return transition_has(f, "start", p->id, n->name) ||
+	       (!transition_has(f, "stop", p->id, n->name) && cib_history(n, p).is_started);
 }
 
-void forecast_end(struct forecast *f)
-{
-	xmlHashFree(f->actions, NULL);
-	xmlFreeDoc(f->graph);
-	*f = (struct forecast){ NULL, NULL };
-}
-
-xmlNode *forecast_action(const struct forecast *f, const char *operation, const char *id,
-			 const char *node)
-{
-	return xmlHashLookup3(f->actions, BAD_CAST operation, BAD_CAST id, BAD_CAST node);
-}
-
-bool forecast_has(const struct forecast *f, const char *operation, const char *id, const char *node)
-{
-	return forecast_action(f, operation, id, node) != NULL;
-}
-
-bool will_run(const struct forecast *f, const struct cib_primitive *p, const struct cib_node *n)
-{
-	return forecast_has(f, "start", p->id, n->name) ||
-	       (!forecast_has(f, "stop", p->id, n->name) && cib_history(n, p).is_started);
-}
-
-bool will_run_smbd(const struct cib *cib, const struct forecast *f, const struct cib_node *n)
+bool will_run_smbd(const struct cib *cib, const struct transition *f, const struct cib_node *n)
 {
 	FOR_EACH_PRIMITIVE (p, cib) {
 		for (size_t i = 0; i < cib->n_nodes && cib_is_smbd(p); i++)
@@ -70,15 +32,26 @@ bool will_run_smbd(const struct cib *cib, const struct forecast *f, const struct
 	return false;
 }
 
-bool will_stop(const struct cluster_state *state, const struct forecast *f,
+bool will_stop(const struct cluster_state *state, const struct transition *f,
 	       const struct cib_primitive *p)
 {
 	for (const struct cib_node *n = state->cib->nodes;
 	     n < state->cib->nodes + state->cib->n_nodes; n++)
-		if (forecast_has(f, "stop", p->id, n->name) &&
-		    !forecast_has(&state->next, "stop", p->id, n->name))
+		if (transition_has(f, "stop", p->id, n->name) &&
+		    !transition_has(&state->next, "stop", p->id, n->name))
 			return true;
 	return false;
+}
+
+bool will_disturb(const struct cluster_state *state, const struct transition *f,
+		  const struct cib_primitive *p)
+{
+	FOR_EACH_MEMBER_NODE (n, state->cib) {
+		if (transition_has(f, "demote", p->id, n->name) &&
+		    !transition_has(&state->next, "demote", p->id, n->name))
+			return true;
+	}
+	return will_stop(state, f, p);
 }
 
 /* ---- the CIB ---- */
@@ -91,20 +64,6 @@ static long version_of(const struct cib *cib, const char *name)
 long cluster_state_epoch(const struct cluster_state *state)
 {
 	return version_of(state->cib, "epoch");
-}
-
-xmlDoc *cluster_state_copy_cib(const struct cluster_state *state)
-{
-	xmlDoc *copy = xmlCopyDoc(state->cib->doc, 1);
-
-	if (copy == NULL)
-		abort();
-	return copy;
-}
-
-xmlNode *section_of(xmlDoc *doc, const char *name)
-{
-	return child_of(child_of(xmlDocGetRootElement(doc), "configuration"), name);
 }
 
 const struct cib_primitive *primitive_named(const struct cib *cib, const char *id)
@@ -158,9 +117,9 @@ bool is_idle(const struct cluster_state *state, const struct cib_node *node, str
 		FOR_EACH_MEMBER_NODE (n, state->cib) {
 			if (node != NULL && n != node)
 				continue;
-			if (forecast_has(&state->next, "stop", p->id, n->name))
+			if (transition_has(&state->next, "stop", p->id, n->name))
 				return not_yet(v, "%s is stopping on %s", p->id, n->name);
-			if (forecast_has(&state->next, "start", p->id, n->name))
+			if (transition_has(&state->next, "start", p->id, n->name))
 				return not_yet(v, "%s is starting on %s", p->id, n->name);
 			if (is_under_way(n, p))
 				return not_yet(v, "%s is in transition on %s", p->id, n->name);
@@ -217,7 +176,7 @@ uint64_t connections_of(struct operation *o, const struct cib_primitive *p)
 void cluster_state_end(struct cluster_state *state)
 {
 	picture_end(&state->picture);
-	forecast_end(&state->next);
+	transition_end(&state->next);
 	free(state->is_address);
 	cib_free(state->cib);
 	*state = (struct cluster_state){ .cib = NULL };

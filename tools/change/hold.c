@@ -10,7 +10,7 @@
  * a time has a hold, since each has asked the scheduler about its own alone.
  */
 #include "config.h"
-#include "operate.h"
+#include "change.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -89,21 +89,20 @@ void hold_drop_last(struct hold *h)
 {
 	xmlNode *last = xmlLastElementChild(h->constraints);
 
-	xmlUnlinkNode(last);
-	xmlFreeNode(last);
+	edit_delete(last);
 }
 
 xmlDoc *hold_trial(const struct operation *o, const struct hold *h)
 {
-	xmlDoc *trial = cluster_state_copy_cib(&o->state);
+	xmlDoc *trial = edit_copy(o->state.cib->doc);
 
 	FOR_EACH_CHILD (location, h->constraints, NULL)
-		(void)xmlAddChild(section_of(trial, "constraints"),
+		(void)xmlAddChild(edit_section(trial, "constraints"),
 				  xmlDocCopyNode(location, trial, 1));
 	return trial;
 }
 
-bool hold_forecast(const struct operation *o, const struct hold *h, struct forecast *f,
+bool hold_forecast(const struct operation *o, const struct hold *h, struct transition *f,
 		   char why[WHY_SIZE])
 {
 	xmlDoc *trial = hold_trial(o, h);
@@ -149,7 +148,7 @@ bool hold_is_free(const struct cib *cib, struct verdict *v)
 {
 	const time_t now = time(NULL);
 
-	FOR_EACH_CHILD (location, section_of(cib->doc, "constraints"), "rsc_location")
+	FOR_EACH_CHILD (location, edit_section(cib->doc, "constraints"), "rsc_location")
 		if (end_of(location) >= now)
 			return never(
 			    v,
@@ -165,7 +164,7 @@ static char *xpath_of(const struct operation *o, const struct hold *h)
 {
 	char *xpath = text_format("//constraints/rsc_location[starts-with(@id, '%s')]", h->id);
 
-	FOR_EACH_CHILD (location, section_of(o->state.cib->doc, "constraints"), "rsc_location") {
+	FOR_EACH_CHILD (location, edit_section(o->state.cib->doc, "constraints"), "rsc_location") {
 		char *shorter = xpath;
 
 		if (end_of(location) <= 0)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* dialogue.c: what the admin sees and answers: plans, the question, and waits with their reasons */
+/* wait.c: what the admin sees and answers: plans, the question, and waits with their reasons */
 #include "config.h"
-#include "operate.h"
+#include "change.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -106,22 +106,18 @@ static uint64_t pause_ms(uint64_t read_ms)
 	return ms < PAUSE_MS ? PAUSE_MS : ms > PAUSE_MOST_MS ? PAUSE_MOST_MS : ms;
 }
 
-int await(struct operation *o,
-	  bool (*goal)(struct operation *o, const void *arg, struct verdict *v), const void *arg,
-	  const char *failure)
+int wait_for(const struct wait *w, bool (*poll)(void *arg, struct verdict *v), void *arg)
 {
-	uint64_t begin_ms = monotonic_ms(), said_ms = begin_ms, changed_ms = begin_ms;
+	uint64_t said_ms = monotonic_ms(), changed_ms = said_ms;
 	struct verdict said = { .why = "" }, last = { .why = "" };
+	const char *advice = w->advice != NULL ? w->advice : "";
 
 	for (;;) {
 		struct verdict v = { .why = "" };
-		uint64_t read_ms = monotonic_ms();
-		bool is_reached = cluster_state_read(o, v.why);
+		const bool is_reached = poll(arg, &v);
 
-		read_ms = monotonic_ms() - read_ms;
-		is_reached = is_reached && goal(o, arg, &v);
 		if (is_interrupted)
-			return tool_fail(o->t, TOOL_EXIT_FAILED, "interrupted");
+			return tool_fail(w->t, TOOL_EXIT_FAILED, "interrupted");
 		if (is_reached) {
 			progress_clear();
 			return 0;
@@ -130,16 +126,42 @@ int await(struct operation *o,
 			changed_ms = monotonic_ms();
 		last = v;
 		if (v.is_final || (v.grace_ms > 0 && monotonic_ms() - changed_ms >= v.grace_ms))
-			return tool_fail(o->t, TOOL_EXIT_FAILED, "%s: %s", failure, v.why);
-		if (monotonic_ms() - begin_ms >= o->t->timeout_ms)
-			return tool_fail(o->t, TOOL_EXIT_TIMEOUT, "%s after %g s: %s", failure,
-					 o->t->timeout_ms / 1000.0, v.why);
+			return tool_fail(w->t, TOOL_EXIT_FAILED, "%s: %s%s", w->failure, v.why,
+					 advice);
+		if (monotonic_ms() >= w->end_ms)
+			return tool_fail(w->t, TOOL_EXIT_TIMEOUT, "%s after %g s: %s%s", w->failure,
+					 w->t->timeout_ms / 1000.0, v.why, advice);
 		if (monotonic_ms() - said_ms >= LONG_MS && !is_same(said.why, v.why)) {
-			say(o, "Still waiting: %s.", v.why);
+			progress_say(w->t, "Still waiting: %s.", v.why);
 			said = v;
 			said_ms = monotonic_ms();
 		}
-		progress_show(o->t, "...", v.why, 0, 0);
-		(void)fd_wait(-1, 0, monotonic_ms() + pause_ms(read_ms));
+		progress_show(w->t, "...", v.why, v.done, v.total);
+		(void)fd_wait(-1, 0, monotonic_ms() + pause_ms(v.read_ms));
 	}
+}
+
+struct state_poll {
+	struct operation *o;
+	goal *is_reached;
+	const void *arg;
+};
+
+static bool state_poll(void *arg, struct verdict *v)
+{
+	const struct state_poll *p = arg;
+	const uint64_t begin_ms = monotonic_ms();
+	const bool is_read = cluster_state_read(p->o, v->why);
+	const uint64_t read_ms = monotonic_ms() - begin_ms;
+	const bool is_reached = is_read && p->is_reached(p->o, p->arg, v);
+
+	v->read_ms = read_ms;
+	return is_reached;
+}
+
+int await(struct operation *o, goal *is_reached, const void *arg, const char *failure)
+{
+	const struct wait w = { o->t, monotonic_ms() + o->t->timeout_ms, failure, NULL };
+
+	return wait_for(&w, state_poll, &(struct state_poll){ o, is_reached, arg });
 }
