@@ -51,12 +51,13 @@ def make_root(conf: dict, k: int) -> None:
     for f in "/proc/sysrq-trigger", "/proc/sys/kernel/sysrq":
         if os.path.exists(f):
             mount("/dev/null", root + f, None, BIND)
-    upper = f",upperdir={mine}/usr,workdir={mine}/work/usr" if conf.get("is_usr_writable") else ""
+    work = mine + "/work"
+    upper = f",upperdir={mine}/usr,workdir={work}/usr" if conf.get("is_usr_writable") else ""
     mount("sandbox", root + "/usr", "overlay", 0 if upper else READONLY, layers(conf, k) + upper)
     used.watch_in_thread(root + "/usr", installation(conf, k))
     for d in "/etc", "/var/lib", "/var/cache":
         mount("sandbox", root + d, "overlay", 0,
-              f"lowerdir={d},upperdir={mine}{d},workdir={mine}/work{d}")
+              f"lowerdir={d},upperdir={mine}{d},workdir={work}{d}")
     disk.attach(conf, k, root)
     mount(mine + "/var/log", root + "/var/log", None, BIND)
     mount(SANDBOX + "/sock", root + "/run/sandbox", None, BIND)
