@@ -277,3 +277,45 @@ ctypes.CDLL(None).fcntl(fd, fcntl.F_SETLKW, ctypes.byref(ctypes.c_char.from_buff
             c.wait("the supervisor ends the engine", lambda: HANGS in c.sh(2, LOG), 20, 0.3)
             c.wait("node2 has a new engine", lambda: c.active_anew(2, pid), 30)
             c.expect_moves(1, 2)
+
+
+@pytest.mark.long
+def test_unrelated_processes(cluster):
+    """One hangs with its memory locked: it unmaps a dirty page, which FUSE first writes (fuse_vma_close() of Linux).
+    Another hangs in execve(), which closes a file. On some kernels, that blocks its /proc/PID/stat."""
+    c = cluster(2, "--token", "3000", *OPTIONS)
+    c.sh(2, "mkdir /run/silent && truncate -s 4096 /run/silent/page")
+    c.sh(2, fuse_over("/run/silent"))
+
+    def process(stack, prepare, then):
+        one = stack.enter_context(c.start(2, "exec " + python("\n".join([
+            "import ctypes, mmap, os, sys", "libc = ctypes.CDLL(None)", prepare, "print(os.getpid(), flush=True)",
+            "sys.stdin.readline()", then]))))
+        return one, int(one.stdout.readline())
+
+    def hang():
+        return (all(c.run(2, f"timeout 0.5 cat /proc/{mapper_pid}/{name}").returncode == 124
+                    for name in ("cmdline", "environ", "maps")) and starter.poll() is None)
+
+    with contextlib.ExitStack() as stack:
+        starter, _ = process(stack, "os.open('/run/silent/page', os.O_RDWR)", "os.execv('/bin/true', ['true'])")
+        # The supervisor searches /proc only if a child of the engine outlasts it. A traced one cannot be collected.
+        helper = int(c.sh(2, f"pgrep -g {engines(c)[1]} -x cotdb-floors"))
+        process(stack, f"PTRACE_SEIZE = 0x4206; assert libc.ptrace(PTRACE_SEIZE, {helper}, None, None) == 0", "")
+        # Last, because each open() of the file writes its dirty pages
+        mapper, mapper_pid = process(
+            stack, "page = mmap.mmap(os.open('/run/silent/page', os.O_RDWR), 4096); page[0] = 1",
+            "MAP_FIXED = 0x10; libc.mmap(ctypes.byref(ctypes.c_char.from_buffer(page)), ctypes.c_size_t(4096), "
+            "mmap.PROT_READ, MAP_FIXED | mmap.MAP_PRIVATE | mmap.MAP_ANONYMOUS, -1, ctypes.c_long(0))")
+        with stalled(c, 2, *FUSE_STALL):
+            for one in mapper, starter:
+                print(file=one.stdin, flush=True)
+            c.wait("both hang, and so does reading /proc", hang, 10)
+            expect_serves(c)
+            engine_replace(c)
+            c.expect_moves(1, 2)
+            daemon_restart(c)
+            c.expect_moves(1, 2)
+            assert hang()
+        assert (mapper.wait(20), starter.wait(20)) == (0, 0)
+    assert HANGS not in c.sh(2, LOG)

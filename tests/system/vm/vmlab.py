@@ -168,10 +168,13 @@ class Lab:
         if "ocfs2" in self.filesystems:
             self.sh(k, O2CB_START)
 
-    def cluster_join(self, k: int) -> None:
+    def corosync_start(self, k: int) -> None:
         # It raises the priority of its whole process group. Without these rights it does not fill and lock 200 MB.
         self.sh(k, "setsid --wait setpriv --bounding-set -ipc_lock,-sys_resource corosync")
         self.wait_sh(k, "quorum", "corosync-quorumtool -s | grep -q '^Quorate: *Yes'")
+
+    def cluster_join(self, k: int) -> None:
+        self.corosync_start(k)
         self.sh(k, "modprobe dlm && dlm_controld")
         self.wait_sh(k, "dlm_controld runs", "dlm_tool status | grep -q 'quorate 1'")
         for name in self.filesystems:
