@@ -26,6 +26,7 @@ libwatch_a_SOURCES = \
 	daemon/watch/kerberos.c daemon/watch/kerberos.h \
 	daemon/watch/keytab.c \
 	daemon/watch/other_mounts.c \
+	daemon/watch/other_ports.c \
 	daemon/watch/places.c daemon/watch/places.h \
 	daemon/watch/probe.c \
 	daemon/watch/report.c \

@@ -193,6 +193,7 @@ static json *now_json(const struct watch *w)
 	json_object_object_add(to, "storage", storages_json(w, json_bytes(tests)));
 	json_object_object_add(to, "tests", tests);
 	json_object_object_add(to, "connect", admission_json(w, &w->connect.admission));
+	json_object_object_add(to, "other_connections", other_ports_json(w));
 	if (domain_is_member(w))
 		json_object_object_add(to, "domain", domain_json(w));
 	if (w->keytab.task.rules != NULL)

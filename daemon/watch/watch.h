@@ -15,6 +15,7 @@
  *   storage.c   starts the probes, and judges their results
  *   probe.c     what a probe does
  *   other_mounts.c  probes the further mounts that Samba's modules ask
+ *   other_ports.c   counts the connections of other servers
  *   places.c    the parts of filesystems that each share reaches
  *   file_ids.c  whether shares that reach the same files give them the same ids
  *   admission.h whether smbd and the domain let a client in
@@ -34,6 +35,7 @@
 #include "task.h"
 #include "lib/json_add.h"
 #include "lib/smbd/build.h"
+#include "lib/smbd/listen.h"
 
 #define PROBE_EVERY_MS 2000U
 #define PROBE_SLOW_MS  2000U /* without an answer: the storage is no longer known to work */
@@ -122,6 +124,12 @@ struct other_mounts {
 	struct awaited_mount awaited; /* if one hangs */
 };
 
+struct other_ports {
+	struct listen_use use;
+	bool is_known;
+	uint64_t due_ms;
+};
+
 #define SID_TEXT_SIZE	256
 #define FORMER_SIDS_MAX 8U
 
@@ -186,6 +194,7 @@ struct watch {
 	struct keytab_test keytab;
 	struct dns_name_test dns_name;
 	struct other_mounts other_mounts;
+	struct other_ports other_ports;
 
 	/* storage.c */
 	uint64_t interval_start_ms;
@@ -269,6 +278,10 @@ void file_ids_init(struct watch *w);
 void file_ids_settle(struct watch *w);
 
 void other_mounts_settle(struct watch *w);
+
+void other_ports_settle(struct watch *w);
+/* The caller's to put; NULL: they could not be counted */
+json *other_ports_json(const struct watch *w);
 
 void shares_init(struct watch *w);
 void shares_settle(struct watch *w);

@@ -20,7 +20,6 @@
 #define TICK_MS	    500U
 #define REPORT_MS   900U /* so: every other tick */
 #define PIECE_BYTES (IPC_MAX - 64U)
-#define IN_USE_MAX  512U
 
 static struct loop *loop;
 static int mounts_fd;
@@ -51,15 +50,16 @@ static void part_send(const struct watch *w, enum serving_part part)
 }
 
 /* A move also resets the clients of other servers, such as NFS, and the engine knows only Samba's. It is slow to list
- * the kernel's connections, so that is done here, and only during a fault. */
+ * the kernel's connections, so that is done here. The engine needs them only during a fault. */
 static void addresses_in_use_write(struct writer *packet)
 {
-	static union listen_address found[IN_USE_MAX];
-	const size_t n = listen_in_use(found, IN_USE_MAX);
+	static struct listen_use use;
 
-	_Static_assert(sizeof(found[0]) == ctdb_address_SIZE, "it is sent as it is");
-	_Static_assert(SERVING_TESTS_BYTES + sizeof(found) <= PIECE_BYTES, "one packet holds both");
-	writer_bytes(packet, found, n * sizeof(found[0]));
+	_Static_assert(sizeof(use.at[0]) == ctdb_address_SIZE, "it is sent as it is");
+	_Static_assert(SERVING_TESTS_BYTES + sizeof(use.at) <= PIECE_BYTES,
+		       "one packet holds both");
+	(void)listen_in_use(NULL, &use);
+	writer_bytes(packet, use.at, use.n * sizeof(use.at[0]));
 }
 
 static void report_send(struct watch *w)
@@ -97,6 +97,7 @@ static void settle(struct watch *w)
 	keytab_settle(w);
 	domain_settle(w);
 	dns_name_settle(w);
+	other_ports_settle(w);
 	if (w->changed != 0 || w->now_ms - reported_ms >= REPORT_MS)
 		report_send(w);
 }

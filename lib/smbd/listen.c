@@ -127,42 +127,68 @@ bool listen_has_clients(const struct listen_list *l)
 	return table_has_client("/proc/net/tcp", l) || table_has_client("/proc/net/tcp6", l);
 }
 
-static bool is_among(const union listen_address *a, const union listen_address *list, size_t n)
+/* An IPv6 socket also takes IPv4 connections, and shows their addresses as ::ffff:192.0.2.1 (ipv6(7)) */
+static void address_unmap(union listen_address *a)
 {
-	while (n > 0 && !listen_is_same(a, &list[n - 1]))
-		n--;
-	return n > 0;
+	struct sockaddr_in v4 = { .sin_family = AF_INET, .sin_port = a->v6.sin6_port };
+
+	if (a->any.sa_family != AF_INET6 || !IN6_IS_ADDR_V4MAPPED(&a->v6.sin6_addr))
+		return;
+	memcpy(&v4.sin_addr, a->v6.sin6_addr.s6_addr + 12, sizeof(v4.sin_addr));
+	*a = (union listen_address){ .any.sa_family = AF_UNSPEC };
+	a->v4 = v4;
+}
+
+static int use_add(struct listen_use *use, union listen_address a)
+{
+	size_t i = 0;
+
+	address_unmap(&a);
+	while (i < use->n && !listen_is_same(&a, &use->at[i]))
+		i++;
+	if (i == LISTEN_USE_MAX)
+		return -ENOBUFS;
+	if (i == use->n) {
+		use->at[use->n] = a;
+		use->connections[use->n++] = 0;
+	}
+	use->connections[i]++;
+	return 0;
 }
 
 /* Listening sockets come first; a connection from another port is an outgoing one */
-static size_t table_in_use(const char *path, union listen_address *found, size_t n, size_t max)
+static int table_in_use(const char *path, const struct listen_ports *except, struct listen_use *use)
 {
-	uint8_t listens[(UINT16_MAX + 1) / 8] = { 0 };
+	struct listen_ports counted = { { 0 } };
 	FILE *f = fopen(path, "re");
 	struct listen_socket s;
 	unsigned int state;
+	int error = 0;
 
 	if (f == NULL)
-		return n;
-	while (n < max && table_next(f, &s, &state)) {
-		const unsigned int port = listen_port(&s.at);
-		const uint8_t bit = (uint8_t)(1U << port % 8);
+		return -errno;
+	while (error == 0 && table_next(f, &s, &state)) {
+		const uint16_t port = (uint16_t)listen_port(&s.at);
 
-		if (state == STATE_LISTEN)
-			listens[port / 8] |= bit;
-		else if (state == STATE_ESTABLISHED && (listens[port / 8] & bit) != 0 &&
-			 !is_among(&s.at, found, n))
-			found[n++] = s.at;
+		if (state == STATE_LISTEN && (except == NULL || !listen_ports_have(except, port)))
+			listen_ports_add(&counted, port);
+		else if (state == STATE_ESTABLISHED && listen_ports_have(&counted, port))
+			error = use_add(use, s.at);
 	}
 	(void)fclose(f);
-	return n;
+	return error;
 }
 
-size_t listen_in_use(union listen_address *found, size_t max)
+int listen_in_use(const struct listen_ports *except, struct listen_use *use)
 {
-	size_t n = table_in_use("/proc/net/tcp", found, 0, max);
+	int error;
 
-	return table_in_use("/proc/net/tcp6", found, n, max);
+	use->n = 0;
+	error = table_in_use("/proc/net/tcp", except, use);
+	if (error != 0)
+		return error;
+	error = table_in_use("/proc/net/tcp6", except, use);
+	return error == -ENOENT ? 0 : error;
 }
 
 /* Calls visit() with the inode of each socket of a process, until it returns true; returns whether it did */

@@ -41,8 +41,33 @@ void listen_free(struct listen_list *l);
 bool listen_is_at(const struct listen_list *l, const union listen_address *a);
 /* Whether the server has accepted a connection that is still established; l: from listen_read() */
 bool listen_has_clients(const struct listen_list *l);
-/* Finds the local addresses at which any server has an established connection. Returns how many, at most max */
-size_t listen_in_use(union listen_address *found, size_t max);
+
+/* A set of ports. All 0: it is empty */
+struct listen_ports {
+	uint8_t bits[(UINT16_MAX + 1) / 8];
+};
+
+static inline void listen_ports_add(struct listen_ports *set, uint16_t port)
+{
+	set->bits[port / 8] |= (uint8_t)(1U << port % 8);
+}
+
+static inline bool listen_ports_have(const struct listen_ports *set, uint16_t port)
+{
+	return (set->bits[port / 8] & 1U << port % 8) != 0;
+}
+
+#define LISTEN_USE_MAX 512U
+
+/* The local addresses at which any server has established connections, and how many it has */
+struct listen_use {
+	union listen_address at[LISTEN_USE_MAX];
+	size_t connections[LISTEN_USE_MAX];
+	size_t n;
+};
+
+/* except: ports that do not count, or NULL. 0, or -errno: *use is incomplete */
+int listen_in_use(const struct listen_ports *except, struct listen_use *use);
 
 /* Parses a numeric address; returns whether it is valid. port: 1 to 65535 */
 bool listen_parse(const char *text, unsigned int port, union listen_address *a);

@@ -175,8 +175,16 @@ long cluster_state_epoch(const struct cluster_state *state);
 const struct cib_primitive *primitive_named(const struct cib *cib, const char *id);
 const struct cib_node *node_running(const struct cib *cib, const struct cib_primitive *p);
 bool runs_smbd(const struct cib *cib, const struct cib_node *n);
-/* Number of client connections to that address; UINT64_MAX: not known */
-uint64_t connections_of(struct operation *o, const struct cib_primitive *p);
+/* What a move of an address resets; UINT64_MAX: not known */
+struct connection_count {
+	uint64_t reported; /* by Samba, or by `ctdb addtickle` */
+	uint64_t other;	   /* to ports other than smbd's, a few seconds ago */
+};
+struct connection_count connections_of(struct operation *o, const struct cib_primitive *p);
+/* Adds them to a step of a plan, as "connections" and "other_connections" */
+void connections_add(json *step, struct connection_count count);
+/* "2 connections, and 1 to other ports", for such a step; the caller's to free() */
+char *connections_text(json *step);
 /* Whether Pacemaker neither runs nor plans a start or stop of a service or an address on the node (NULL: on any) */
 bool is_idle(const struct cluster_state *state, const struct cib_node *node, struct verdict *v);
 

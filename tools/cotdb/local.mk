@@ -78,6 +78,7 @@ libcommand_a_SOURCES = \
 	tools/cotdb/health/judge_space.c \
 	tools/cotdb/health/judge_streams.c \
 	tools/cotdb/health/picture.c tools/cotdb/health/picture.h \
+	tools/cotdb/health/picture_ports.c \
 	tools/cotdb/health/picture_verdict.c \
 	tools/cotdb/health/problems.def \
 	tools/cotdb/health/rounds.c \

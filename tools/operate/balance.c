@@ -72,8 +72,8 @@ static void plan_print(const struct spread *s, json *moves)
 	FOR_EACH_PRIMITIVE (p, s->cib) {
 		const struct unit *u =
 		    is_service_address(&s->o->state, p) ? unit_moving(s, p) : NULL;
-		uint64_t n = u != NULL ? connections_of(s->o, p) : 0;
 		json *move;
+		char *text;
 
 		if (u == NULL)
 			continue;
@@ -82,11 +82,11 @@ static void plan_print(const struct spread *s, json *moves)
 		add_text(move, "resource", p->id);
 		add_text(move, "from", s->cib->nodes[u->from].name);
 		add_text(move, "to", s->cib->nodes[u->to].name);
-		json_object_object_add(move, "connections",
-				       n != UINT64_MAX ? json_object_new_uint64(n) : NULL);
-		say(s->o, "Move %s from %s to %s, which resets %s connection%s.", address_of(p),
-		    field_text(move, "from", "?"), field_text(move, "to", "?"),
-		    field_text(move, "connections", "each"), n == 1 || n == UINT64_MAX ? "" : "s");
+		connections_add(move, connections_of(s->o, p));
+		text = connections_text(move);
+		say(s->o, "Move %s from %s to %s, which resets %s.", address_of(p),
+		    field_text(move, "from", "?"), field_text(move, "to", "?"), text);
+		free(text);
 		companions_print(s, p, move);
 		json_object_array_add(addresses, json_object_new_string(address_of(p)));
 	}

@@ -49,8 +49,8 @@ static int step_add(struct operation *o, const struct cib_primitive *p, json *st
 {
 	const struct cib_node *n = node_running(o->state.cib, p);
 	enum cib_hands_off why = cib_hands_off(o->state.cib, p, n);
-	uint64_t connections = n != NULL ? connections_of(o, p) : 0;
 	json *step;
+	char *text;
 
 	if (why != CIB_MANAGED)
 		return tool_fail(o->t, TOOL_EXIT_FAILED,
@@ -62,12 +62,10 @@ static int step_add(struct operation *o, const struct cib_primitive *p, json *st
 	add_text(step, "address", address_of(p));
 	add_text(step, "resource", p->id);
 	add_text(step, "node", n != NULL ? n->name : NULL);
-	json_object_object_add(step, "connections",
-			       connections != UINT64_MAX ? json_object_new_uint64(connections)
-							 : NULL);
-	say(o, "Remove %s (%s), which ends %s connection%s.", address_of(p), p->id,
-	    field_text(step, "connections", "each"),
-	    connections == 1 || connections == UINT64_MAX ? "" : "s");
+	connections_add(step, connections_of(o, p));
+	text = connections_text(step);
+	say(o, "Remove %s (%s), which ends %s.", address_of(p), p->id, text);
+	free(text);
 	return 0;
 }
 

@@ -12,6 +12,7 @@
 #include "config.h"
 #include "spread.h"
 
+#include <inttypes.h>
 #include "tools/cotdb/top/top.h"
 
 /* The names of the nodes that are still to be restarted; the caller's to put */
@@ -43,6 +44,31 @@ static size_t servers_count(struct operation *o, json *except)
 	return count;
 }
 
+/* The list of clients that follows has only those of SMB */
+static void other_connections_announce(struct operation *o, json *step)
+{
+	json *counts = json_object_new_object();
+
+	json_object_object_add(step, "other_connections", counts);
+	FOR_EACH_PRIMITIVE (p, o->state.cib) {
+		uint64_t n;
+
+		if (!is_service_address(&o->state, p) ||
+		    !list_has(field(step, "addresses"), address_of(p)))
+			continue;
+		n = connections_of(o, p).other;
+		json_object_object_add(counts, address_of(p),
+				       n != UINT64_MAX ? json_object_new_uint64(n) : NULL);
+		if (n == UINT64_MAX)
+			say(o,
+			    "%s has an unknown number of connections to ports other than smbd's.",
+			    address_of(p));
+		else if (n > 0)
+			say(o, "%s has %" PRIu64 " connection%s to ports other than smbd's.",
+			    address_of(p), n, n == 1 ? "" : "s");
+	}
+}
+
 void moves_announce(struct operation *o)
 {
 	json *pending = pending_nodes(o), *first = NULL, *last = NULL;
@@ -65,6 +91,9 @@ void moves_announce(struct operation *o)
 		    field_text(last, "name", "?"));
 	}
 	say(o, "Clients reconnect whenever their address moves.");
+	FOR_EACH_IN (step, field(o->report, "nodes"))
+		if (field_is(step, "result", "planned"))
+			other_connections_announce(o, step);
 	clients_report(o, update_is_together(o) ? NULL : pending, NULL);
 	json_object_put(pending);
 }
@@ -91,17 +120,14 @@ int moves_steer(struct operation *o, const struct cib_node *n, struct hold *h)
 static json *place_of(struct operation *o, const struct cib_primitive *p)
 {
 	json *places = field(o->report, "addresses"), *place;
-	uint64_t n;
 
 	FOR_EACH_IN (known, places)
 		if (field_is(known, "resource", p->id))
 			return known;
-	n = connections_of(o, p);
 	place = list_add_object(places);
 	add_text(place, "address", address_of(p));
 	add_text(place, "resource", p->id);
-	json_object_object_add(place, "connections",
-			       n != UINT64_MAX ? json_object_new_uint64(n) : NULL);
+	connections_add(place, connections_of(o, p));
 	return place;
 }
 
@@ -127,6 +153,8 @@ void moves_note(struct operation *o)
 			add_text(move, "to", n->name);
 			json_object_object_add(move, "connections",
 					       json_object_get(field(place, "connections")));
+			json_object_object_add(move, "other_connections",
+					       json_object_get(field(place, "other_connections")));
 		}
 		add_text(place, "node", n->name);
 	}

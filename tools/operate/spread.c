@@ -43,19 +43,26 @@ static bool is_movable(const struct spread *s, const struct cib_primitive *addre
 	return cib_hands_off(s->cib, address, NULL) == CIB_MANAGED;
 }
 
+/* UINT64_MAX, for a number that is not known, stays that */
+static uint64_t count_sum(uint64_t a, uint64_t b)
+{
+	return a > UINT64_MAX - b ? UINT64_MAX : a + b;
+}
+
 /* The members of a group follow each other among the primitives */
 static void unit_note(struct spread *s, const struct cib_primitive *p, const size_t *subnet,
 		      size_t node)
 {
-	uint64_t connections = connections_of(s->o, p);
+	const struct connection_count count = connections_of(s->o, p);
 	struct unit *u;
 
 	if (s->n_units == 0 || s->units[s->n_units - 1].first->xml != p->xml)
-		s->units[s->n_units++] = (struct unit){ p, subnet, 0, 0, node, node, node, false };
+		s->units[s->n_units++] =
+		    (struct unit){ p, subnet, 0, { 0, 0 }, node, node, node, false };
 	u = &s->units[s->n_units - 1];
 	u->n_addresses++;
-	u->connections =
-	    connections > UINT64_MAX - u->connections ? UINT64_MAX : u->connections + connections;
+	u->connections.reported = count_sum(u->connections.reported, count.reported);
+	u->connections.other = count_sum(u->connections.other, count.other);
 	FOR_EACH_PRIMITIVE (member, s->cib)
 		if (member->xml == p->xml)
 			s->unit_of[member - s->cib->primitives] = u;
@@ -299,10 +306,15 @@ static struct move move_rate(const struct spread *s, struct unit *u, size_t to)
 	return m;
 }
 
-/* An address that moves anyway resets no further connections */
+/* An address that moves anyway resets no further connections. An unknown number to other ports counts as very many, but
+ * leaves the reported ones to decide between such addresses. */
 static uint64_t move_cost(const struct move *m)
 {
-	return m->unit->from != m->unit->to ? 0 : m->unit->connections;
+	const struct connection_count *n = &m->unit->connections;
+
+	if (m->unit->from != m->unit->to)
+		return 0;
+	return count_sum(n->reported, n->other != UINT64_MAX ? n->other : UINT32_MAX);
 }
 
 static bool is_better(const struct move *m, const struct move *best)

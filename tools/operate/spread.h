@@ -10,7 +10,7 @@ struct unit {
 	const struct cib_primitive *first; /* of its addresses */
 	const size_t *subnets;		   /* of each address */
 	size_t n_addresses;
-	uint64_t connections;
+	struct connection_count connections; /* of all its addresses */
 	size_t from, to;    /* nodes of the CIB; the same until it is planned to move */
 	size_t accepted;    /* the last `to` that the scheduler has agreed to */
 	bool has_followers; /* outside its group */

@@ -57,6 +57,7 @@ def facts(state, cib=None):
 def plain(place):
     """A peer's status is a status, published findings are findings, and some members are named by data"""
     place = re.sub(r"^serving\[\]\.findings\b", "findings", re.sub(r"^peers\[\]", "status", place.lstrip(".")))
+    place = re.sub(r"^(serving\[\]\.other_connections)\..*", r"\1.*", place)     # an address has dots
     return re.sub(r"^(files|serving\[\]\.(?:settings|users|groups|scope\.(?:groups|gids|forced)|"
                   r"agreement\.(?:unsettled|settled_groups)|digests\.globals|shares\[\]\.(?:names|paths)))\.[^.]*",
                   r"\1.*", place)

@@ -36,15 +36,15 @@ static void test_away(void **state)
 	assert_int_equal(listen_ways(&l, 445, ways, 1), 1);
 }
 
-static bool is_in_use(const union listen_address *a)
+static size_t connections_at(const union listen_address *a, const struct listen_ports *except)
 {
-	static union listen_address found[4096];
-	size_t n = listen_in_use(found, sizeof(found) / sizeof(found[0])), times = 0;
+	static struct listen_use use;
 
-	for (size_t i = 0; i < n; i++)
-		times += listen_is_same(&found[i], a);
-	assert_in_range(times, 0, 1);
-	return times == 1;
+	assert_int_equal(listen_in_use(except, &use), 0);
+	for (size_t i = 0; i < use.n; i++)
+		if (listen_is_same(&use.at[i], a))
+			return use.connections[i];
+	return 0;
 }
 
 /* A socket at a loopback address that no other process uses */
@@ -64,21 +64,24 @@ static void test_in_use(void **state)
 {
 	union listen_address at, from;
 	const int server = socket_at(1, &at);
+	struct listen_ports except = { { 0 } };
 	int clients[2];
 
 	(void)state;
 	assert_int_equal(listen(server, 2), 0);
-	assert_false(is_in_use(&at));
+	assert_int_equal(connections_at(&at, NULL), 0);
 	for (size_t i = 0; i < 2; i++) {
 		clients[i] = socket_at(2, &from);
 		assert_int_equal(connect(clients[i], &at.any, sizeof(at.v4)), 0);
 		assert_true(accept(server, NULL, NULL) >= 0);
 	}
-	assert_true(is_in_use(&at));
-	assert_false(is_in_use(&from));
+	assert_int_equal(connections_at(&at, &except), 2);
+	assert_int_equal(connections_at(&from, NULL), 0);
+	listen_ports_add(&except, (uint16_t)listen_port(&at));
+	assert_int_equal(connections_at(&at, &except), 0);
 	close(clients[0]);
 	close(clients[1]);
-	assert_false(is_in_use(&at));
+	assert_int_equal(connections_at(&at, NULL), 0);
 }
 
 int main(void)

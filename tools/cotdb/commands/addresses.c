@@ -12,7 +12,7 @@
 #include "tools/cotdb/output/status_text.h"
 #include "tools/cotdb/output/table.h"
 
-#define HINT_MS 1000U /* for the other nodes, which are asked only for a hint */
+#define OTHERS_MS 2000U /* for the other nodes; the list is of use without their answers */
 
 static bool is_silent(struct json_object *node)
 {
@@ -65,7 +65,7 @@ static void print_not_serving(struct json_object *status, FILE *out)
 			   field_text(node, "why", "?"));
 }
 
-static void print_addresses(struct json_object *status, FILE *out, const char *indent)
+static void print_addresses(struct json_object *status, FILE *out)
 {
 	size_t n = field_count(status, "addresses");
 	struct table t;
@@ -75,12 +75,13 @@ static void print_addresses(struct json_object *status, FILE *out, const char *i
 				"none to smbd, and service_addresses lists none.");
 		return;
 	}
-	table_init(&t, 5);
+	table_init(&t, 6);
 	table_add(&t, "ADDRESS");
 	table_add(&t, "RESOURCE");
 	table_add(&t, "NODE");
 	table_add(&t, "INTERFACE");
 	table_add(&t, "CONNECTIONS");
+	table_add(&t, "OTHER PORTS");
 	for (size_t i = 0; i < n; i++) {
 		struct json_object *a = field_at(status, "addresses", i);
 		const char *other = field_text(a, "also_on.name", NULL);
@@ -91,8 +92,9 @@ static void print_addresses(struct json_object *status, FILE *out, const char *i
 			   other != NULL ? " and " : "", other != NULL ? other : "");
 		table_add(&t, field_text(a, "interface", "-"));
 		table_add(&t, field_text(a, "connections", "?"));
+		table_add(&t, field_text(a, "other_connections", "unknown"));
 	}
-	table_print(&t, out, indent);
+	table_print(&t, out, "");
 	print_no_link(status, out);
 	print_not_serving(status, out);
 	print_silent(status, out);
@@ -140,43 +142,59 @@ static bool has_too_few(struct json_object *status, struct json_object *node)
 }
 
 /* Only a node that is ready and runs smbd is meant to have addresses */
-static bool is_uneven(struct tool *t, struct json_object *status)
+static bool is_uneven(const struct picture *picture, struct json_object *status)
 {
-	struct tool brief = *t;
-	struct picture picture;
-	bool is_so = false;
+	FOR_EACH_NODE (n, picture)
+		if (n->readiness == READY && has_too_few(status, n->seen))
+			return true;
+	return false;
+}
 
-	FOR_EACH_IN (node, field(status, "nodes"))
-		is_so = is_so || has_too_few(status, node);
-	if (!is_so)
-		return false;
-	if (tool_left_ms(t) > HINT_MS)
-		brief.deadline_ms = monotonic_ms() + HINT_MS;
-	picture_make(&picture, picture_gather(&brief, false));
-	is_so = false;
-	FOR_EACH_NODE (n, &picture)
-		is_so = is_so || (n->readiness == READY && has_too_few(status, n->seen));
-	picture_end(&picture);
-	return is_so;
+/* ---- the command ---- */
+
+static void other_connections_add(const struct picture *picture, struct json_object *status)
+{
+	FOR_EACH_IN (a, field(status, "addresses")) {
+		const bool is_nowhere =
+		    field(a, "node") == NULL && strcmp(nowhere(status), "nowhere") == 0;
+		const uint64_t n = is_nowhere ? 0 : picture_other_connections(picture, a);
+
+		if (json_object_is_type(a, json_type_object))
+			json_object_object_add(a, "other_connections",
+					       n != UINT64_MAX ? json_object_new_uint64(n) : NULL);
+	}
 }
 
 int command_addresses(struct tool *t)
 {
 	struct json_object *status = NULL;
+	struct picture picture;
+	struct tool brief = *t;
 	int code;
 
 	if (t->operands.n > 0)
 		return command_operate(t);
-	if ((code = tool_allow_only(t, 0, "without add, remove or balance")) != 0)
+	if ((code = tool_allow_only(t, 0, "without add, remove or balance")) != 0 ||
+	    (code = ask_status_or_fail(t, &status)) != 0)
 		return code;
-	if (t->is_json)
-		return command_part(t, "addresses", print_addresses);
-	if ((code = ask_status_or_fail(t, &status)) != 0)
-		return code;
-	print_addresses(status, stdout, "");
-	if (is_uneven(t, status))
-		puts("The addresses are spread unevenly. To move as few as possible: "
-		     "cotdb addresses balance");
+	if (tool_left_ms(t) > OTHERS_MS)
+		brief.deadline_ms = monotonic_ms() + OTHERS_MS;
+	picture_make(&picture, picture_gather(&brief, false));
+	other_connections_add(&picture, status);
+	if (t->is_json) {
+		struct json_object *answer = json_object_new_object();
+
+		json_object_object_add(answer, "addresses",
+				       json_object_get(field(status, "addresses")));
+		code = tool_print_json(t, answer, TOOL_EXIT_OK);
+	} else {
+		print_addresses(status, stdout);
+		if (is_uneven(&picture, status))
+			puts("The addresses are spread unevenly. To move as few as possible: "
+			     "cotdb addresses balance");
+		code = fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
+	}
+	picture_end(&picture);
 	json_object_put(status);
-	return fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
+	return code;
 }

@@ -95,6 +95,12 @@ enum service { SERVICE_UNKNOWN, SERVICE_DOWN, SERVICE_SUSPENDED, SERVICE_UP };
 /* program: "smbd" or "winbindd" */
 enum service service_of(const struct node *n, const char *program);
 
+/* ---- picture_ports.c ---- */
+
+/* How many TCP connections an element of a status's "addresses" has to ports other than smbd's. Its node has counted
+ * them at most 7 s before it was asked. UINT64_MAX: not known, as with a node of release 0.5 */
+uint64_t picture_other_connections(const struct picture *p, json *address);
+
 /* ---- picture_verdict.c ---- */
 
 /* The last step of picture_make() */

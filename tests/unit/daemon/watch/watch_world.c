@@ -203,6 +203,9 @@ void watch_world_facts(struct serving_facts *to, bool is_troubled)
 			     "[unlisted]\n\tpath = @/fs/share/inner\n"
 			     "\tvfs objects = fileid\n\tfileid:mntdir allow = /\n");
 	watch_world_pass(w, 0);
+	w->other_ports = (struct other_ports){ .is_known = !is_troubled,
+					       .use = { .connections = { 2 }, .n = 1 } };
+	(void)listen_parse("192.0.2.9", 2049, w->other_ports.use.at);
 	w->other_mounts.hangs = is_troubled;
 	w->other_mounts.awaited =
 	    (struct awaited_mount){ "/backup", "share", 1, FAULT_OTHER_MOUNT };
