@@ -88,6 +88,9 @@ dnl ZSTD_CCtx_refPrefix()
 PKG_CHECK_MODULES([ZSTD], [libzstd >= 1.4.0], [],
 	[COTDB_LACKS([libzstd 1.4.0 or later], [to send large records as differences], [libzstd-dev], [libzstd-devel],
 		[libzstd-devel])])
+PKG_CHECK_MODULES([NFTABLES], [libnftables], [],
+	[COTDB_LACKS([libnftables], [to keep connections when their address moves], [libnftables-dev], [nftables-devel],
+		[nftables-devel])])
 dnl older packages of bzip2 have no .pc file
 AC_CHECK_HEADER([bzlib.h], [AC_CHECK_LIB([bz2], [BZ2_bzDecompress], [AC_SUBST([BZ2_LIBS], [-lbz2])])])
 AS_IF([test -z "$BZ2_LIBS"],

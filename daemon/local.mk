@@ -4,6 +4,7 @@ include daemon/core/local.mk
 include daemon/files/local.mk
 include daemon/engine/local.mk
 include daemon/floors/local.mk
+include daemon/forward/local.mk
 include daemon/reclock/local.mk
 include daemon/worker/local.mk
 include daemon/cib/local.mk

@@ -33,6 +33,7 @@ const char *compat_kernel_lack(void);
 #else
 #define pidfd_send_signal(fd, signal, info, flags) COMPAT_SYSCALL(424, fd, signal, info, flags)
 #define pidfd_open(pid, flags)			   COMPAT_SYSCALL(434, pid, flags)
+#define pidfd_getfd(pidfd, fd, flags)		   COMPAT_SYSCALL(438, pidfd, fd, flags)
 #endif
 
 #if !__GLIBC_PREREQ(2, 34)

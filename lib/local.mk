@@ -24,6 +24,7 @@ cotdb_base_sources = \
 	lib/samba_record.c lib/samba_record.h \
 	lib/shell_word.c lib/shell_word.h \
 	lib/slice.h \
+	lib/kept_change.h \
 	lib/text.h \
 	lib/utf8.h \
 	lib/veto.c lib/veto.def lib/veto.h

@@ -18,15 +18,16 @@
 #define OP_EXCLUSIVE	0x003U /* with or without batch */
 #define OP_LEASE	0x100U
 #define FLAG_PERSISTENT 0x010U
+#define ACCESS_DELETE	0x10000U
 
 /* share_mode_entry in source3/librpc/idl/open_files.idl; its size is that of share_mode_entry_buf in
  * source3/locking/share_mode_lock.c. The time is followed by share_file_id, uid and flags. */
 static const struct {
-	size_t bytes, time_at;
+	size_t bytes, access_at, time_at;
 } formats[] = {
-	{ 132, 88 }, /* 4.17 to 4.22 */
-	{ 124, 80 }, /* 4.23 and 4.24 */
-	{ 128, 96 }, /* 4.25 */
+	{ 132, 72, 88 }, /* 4.17 to 4.22 */
+	{ 124, 72, 80 }, /* 4.23 and 4.24 */
+	{ 128, 88, 96 }, /* 4.25 */
 };
 
 /* A disconnected handle has all bits set (server_id_set_disconnected(), lib/util/server_id.c). */
@@ -50,18 +51,22 @@ static bool process_read(struct cursor *in, struct samba_process *p)
 
 bool samba_open_next(struct samba_entries *opens, struct samba_open *open)
 {
+	const size_t access_at = formats[opens->format].access_at;
 	struct cursor in = opens->rest;
 	uint16_t op_type, flags;
-	uint32_t microseconds;
+	uint32_t access, microseconds;
 	uint64_t seconds;
 
 	if (!process_read(&in, &open->process) || cursor_skip(&in, OP_TYPE_AT - SERVER_ID_BYTES) ||
 	    cursor_le16(&in, &op_type) ||
-	    cursor_skip(&in, formats[opens->format].time_at - OP_TYPE_AT - sizeof(op_type)) ||
+	    cursor_skip(&in, access_at - OP_TYPE_AT - sizeof(op_type)) ||
+	    cursor_le32(&in, &access) ||
+	    cursor_skip(&in, formats[opens->format].time_at - access_at - sizeof(access)) ||
 	    cursor_le64(&in, &seconds) || cursor_le32(&in, &microseconds) || cursor_skip(&in, 8) ||
 	    cursor_le32(&in, &open->uid) || cursor_le16(&in, &flags))
 		return false;
 	open->is_persistent = (flags & FLAG_PERSISTENT) != 0;
+	open->may_delete = (access & ACCESS_DELETE) != 0;
 	open->may_cache = (op_type & (OP_EXCLUSIVE | OP_LEASE)) != 0;
 	return seconds <= UINT32_MAX && microseconds < 1000000 &&
 	       !cursor_skip(&opens->rest, formats[opens->format].bytes);

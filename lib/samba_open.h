@@ -16,7 +16,8 @@ struct samba_open {
 	struct samba_process process; /* pid 0: the handle is disconnected */
 	uint32_t uid;
 	bool is_persistent;
-	bool may_cache; /* it has an exclusive oplock, or a lease of any kind */
+	bool may_delete; /* as it has to for a delete-on-close, which Samba keeps elsewhere */
+	bool may_cache;	 /* it has an exclusive oplock, or a lease of any kind */
 };
 
 /* Parses the data of a lock in locking.tdb. 0, or -EBADMSG for an unknown format. */

@@ -99,6 +99,7 @@ int samba_file_search(struct slice bytes, size_t within, struct samba_file *file
 		if (file->directory == NULL || file->directory[0] != '/')
 			continue;
 		file->path = samba_string_read(&strings);
+		file->is_stream = samba_string_read(&strings) != NULL;
 		return file->path != NULL ? 0 : -EBADMSG;
 	}
 	return -EBADMSG;

@@ -26,6 +26,7 @@ struct samba_lock {
 struct samba_file {
 	const char *directory; /* of the share */
 	const char *path;      /* below it */
+	bool is_stream;	       /* a named one of that file */
 };
 
 /* flags: from the record's header. 0, or -EBADMSG: it is empty, or has another format. The record may be cut off inside

@@ -15,7 +15,7 @@
 %global libs %{name}-libs
 %endif
 
-%global timers cotdb-backup.timer cotdb-metrics.timer
+%global timers cotdb-backup.timer cotdb-balance.timer cotdb-metrics.timer
 
 Name:           cotdb
 Version:        0.6.0~dev
@@ -32,6 +32,7 @@ BuildRequires:  glib2-devel
 BuildRequires:  libcmocka-devel
 BuildRequires:  libqb-devel >= 2.0
 BuildRequires:  libsodium-devel >= 1.0.18
+BuildRequires:  pkgconfig(libnftables)
 BuildRequires:  libtdb-devel >= 1.4.3
 BuildRequires:  libxml2-devel
 BuildRequires:  libzstd-devel >= 1.4.0

@@ -8,13 +8,14 @@
  *        ├─ cotdb-floors                          fd 3: SOCK_SEQPACKET to the engine
  *        ├─ cotdb-pacemaker                       fd 3: SOCK_SEQPACKET to the engine
  *        ├─ cotdb-watch                           fd 3: SOCK_SEQPACKET to the engine
+ *        ├─ cotdb-forward (keep_connections)      fd 3: SOCK_SEQPACKET to the engine
  *        └─ cotdb-tdb-worker (a fixed pool)       fd 3: SOCK_SEQPACKET to the engine
  *
  * Each packet is a u32 type and the fields listed here, written with struct writer and read with
  * struct cursor: u32/u64 in the host's order, text and bytes as u32 length and bytes. At most
  * IPC_MAX bytes. A process whose channel ends exits at once. The engine is the leader of a process
  * group of its own, in which its helpers stay; children get SIGKILL when their parent dies
- * (PR_SET_PDEATHSIG), all other descriptors are closed on exec.
+ * (PR_SET_PDEATHSIG), all other descriptors are closed on exec. Only cotdb-forward outlives a dead engine, for seconds.
  *
  * Options are handed down as the same command line (daemon/common/options.def); the engine's boot id
  * as --boot_id=HEX. The supervisor alone checks options for sense; the others trust them.
@@ -183,6 +184,15 @@ enum ipc_type {
 	IPC_WATCH_FACTS, /* u8 enum serving_part, u8 is_last, bytes: the next piece of that part */
 	IPC_WATCH_TESTS, /* struct serving_tests; during a fault, to the end, struct ctdb_address of each local address
 			    that has a TCP client */
+	/* engine -> cotdb-forward (forward_orders.h). Addresses and connections are as in the client protocol. */
+	IPC_FORWARD_PLACES =
+	    320, /* to the end: service address, this node's fixed address in its subnet, text interface,
+				     u32 its index, u8 is_settled */
+	IPC_FORWARD_ORDERS, /* to the end: u8 enum forward_order, connection, u32 pid, next hop */
+	IPC_FORWARD_SYNC,   /* u32 number: carry out all that came before, and answer */
+	/* cotdb-forward -> engine */
+	IPC_FORWARD_STATE, /* u32 that number, text: why it forwards nothing, and has forgotten everything; or "" */
+	IPC_FORWARD_VERDICTS, /* to the end: u8 enum forward_verdict, connection */
 };
 
 /* Sends one packet; 0 or -errno (-EAGAIN on a full non-blocking channel) */

@@ -8,6 +8,7 @@ libcommon_a_SOURCES = \
 	daemon/common/directory.c daemon/common/directory.h \
 	daemon/common/fatal.c daemon/common/fatal.h \
 	daemon/common/filesystem.c daemon/common/filesystem.h \
+	daemon/common/forward_orders.h \
 	daemon/common/helper_begin.c daemon/common/helper_begin.h \
 	daemon/common/ipc.c daemon/common/ipc.h \
 	daemon/common/job.c daemon/common/job.h \

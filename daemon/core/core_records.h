@@ -159,11 +159,14 @@ struct core_traverse {
 	    is_patient; /* it has no time-out, and begins when all nodes have finished their recovery */
 	bool is_for_people;  /* though patient, it ends as incomplete if a member stays in doubt */
 	uint32_t timeout_ms; /* for a node to send its next batch */
+	/* Only the file of that node, with its stale records. Such a traverse is never patient. */
+	bool is_one_file;
+	struct pnn node;
 };
 /* Traverses the records of all active nodes; for a database that is not volatile, those in this node's file.
  * Sends nothing yet: it begins with the next core_client_drained() of its client. 0; -ENOENT: no
  * such database; -EAGAIN: this node is not active; -EBUSY: the client has too many; -ENOSPC: this
- * node has. */
+ * node has; -ESRCH: the node whose file is wanted is not active. */
 int core_traverse(struct core *c, uint64_t client, const struct core_traverse *t);
 /* The traverses that have waited for a node since that time or longer, and for which nodes */
 void core_traverse_waits(const struct core *c, uint64_t since_ms,

@@ -9,6 +9,7 @@ libengine_a_SOURCES = \
 	daemon/engine/children/channel.c daemon/engine/children/channel.h \
 	daemon/engine/children/helpers.c daemon/engine/children/helpers.h \
 	daemon/engine/children/helpers_floors.c \
+	daemon/engine/children/helpers_forward.c \
 	daemon/engine/children/helpers_options.c \
 	daemon/engine/children/helpers_pacemaker.c \
 	daemon/engine/children/helpers_private.h \
@@ -67,6 +68,9 @@ libclients_a_SOURCES = \
 	daemon/engine/addresses/conn_share.c daemon/engine/addresses/conn_share.h \
 	daemon/engine/addresses/conn_table.c daemon/engine/addresses/conn_table.h \
 	daemon/engine/addresses/connections.c daemon/engine/addresses/connections.h \
+	daemon/engine/addresses/conn_keep.c daemon/engine/addresses/conn_private.h \
+	daemon/engine/addresses/forwarding.c daemon/engine/addresses/forwarding.h \
+	daemon/engine/addresses/kept.c daemon/engine/addresses/kept.h \
 	daemon/engine/addresses/tickle.c daemon/engine/addresses/tickle.h \
 	daemon/engine/addresses/tickle_packet.c daemon/engine/addresses/tickle_packet.h \
 	daemon/engine/clients/answer.c daemon/engine/clients/answer.def daemon/engine/clients/answer.h \
@@ -87,6 +91,7 @@ libclients_a_SOURCES = \
 	daemon/engine/clients/retry.c daemon/engine/clients/retry.h \
 	daemon/engine/controls/control.c daemon/engine/controls/control.h \
 	daemon/engine/controls/control_addresses.c \
+	daemon/engine/controls/control_kept.c \
 	daemon/engine/controls/control_attach.c \
 	daemon/engine/controls/control_client.c \
 	daemon/engine/controls/control_commit.c \

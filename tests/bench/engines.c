@@ -256,6 +256,17 @@ void helpers_watch_status(const struct engine *e, struct helper_status *s)
 	helpers_reclock_status(e, s);
 }
 
+void helpers_forward_send(struct engine *e, const struct writer *w)
+{
+	(void)e, (void)w;
+}
+
+void helpers_forward_status(const struct engine *e, struct helper_status *s)
+{
+	(void)e;
+	*s = (struct helper_status){ 0 };
+}
+
 void helpers_pacemaker_status(const struct engine *e, struct helper_status *s)
 {
 	helpers_reclock_status(e, s);

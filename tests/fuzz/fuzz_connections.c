@@ -33,6 +33,13 @@ static void world_tickle(void *world, const struct ctdb_address *ip, const char 
 	(void)world, (void)ip, (void)interface;
 }
 
+static void world_changed(void *world, const struct conn *x)
+{
+	(void)world;
+	if (x->keeping != CONN_NOT_KEPT)
+		abort(); /* no other node can make this one keep a connection */
+}
+
 static size_t counted(const struct conns *s)
 {
 	size_t n = 0;
@@ -50,13 +57,18 @@ static size_t counted(const struct conns *s)
 
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 {
-	static const struct conn_ops ops = { world_send, world_is_service_address, world_tickle };
+	static const struct conn_ops ops = { .send = world_send,
+					     .is_service_address = world_is_service_address,
+					     .tickle = world_tickle,
+					     .changed = world_changed };
 	struct conns *s = conns_new(SELF, 1, &ops, NULL);
 	size_t half = len / 2;
 
 	other = conns_new(OTHER, 2, &ops, NULL);
 	if (s == NULL || other == NULL)
 		abort();
+	(void)conns_take_hops(s, SENDER,
+			      slice_of(p, half - half % ((size_t)2 * ctdb_address_SIZE)));
 	(void)conns_received(s, SENDER, slice_of(p, half));
 	if (!LIST_EMPTY(&s->table.places)) /* this node gets one of the addresses */
 		conns_arrived(s, &LIST_FIRST(&s->table.places)->ip, "eth0");

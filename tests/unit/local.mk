@@ -49,6 +49,7 @@ unit_tests += tests/unit/daemon/engine/addresses/test_address_book
 unit_tests += tests/unit/daemon/engine/addresses/test_address_link
 unit_tests += tests/unit/daemon/engine/addresses/test_address_serving
 unit_tests += tests/unit/daemon/samba/test_share
+unit_tests += tests/unit/daemon/engine/addresses/test_conn_keep
 unit_tests += tests/unit/daemon/engine/addresses/test_conn_share
 unit_tests += tests/unit/daemon/engine/addresses/test_kernel_watch
 unit_tests += tests/unit/daemon/engine/addresses/test_tickle_packet
@@ -217,6 +218,8 @@ $(files_tests): libfiles_world.a
 EXTRA_tests_unit_agent_test_agent_metadata_DEPENDENCIES = agent/cotdbd
 EXTRA_tests_unit_daemon_cib_test_cib_check_DEPENDENCIES = cib-schema/cotdb.rng
 EXTRA_tests_unit_tools_test_manual_DEPENDENCIES = $(man_MANS)
+tests_unit_daemon_engine_addresses_test_conn_keep_SOURCES = tests/unit/daemon/engine/addresses/test_conn_keep.c \
+	tests/unit/daemon/engine/addresses/conn_world.c tests/unit/daemon/engine/addresses/conn_world.h
 tests_unit_daemon_engine_addresses_test_conn_share_SOURCES = tests/unit/daemon/engine/addresses/test_conn_share.c \
 	tests/unit/daemon/engine/addresses/conn_world.c tests/unit/daemon/engine/addresses/conn_world.h
 tests_unit_daemon_engine_addresses_test_kernel_watch_LDFLAGS = $(AM_LDFLAGS) -Wl,--wrap=recvmsg

@@ -26,6 +26,9 @@
  * owners before any is read, and a node that is lost and not noticed yet holds up the traverse before
  * its client has got anything. Until then it begins anew in each generation.
  *
+ * A traverse of one node's file includes the stale records (I3). So it has each record at least as new as that node's
+ * clients have last written it, however often it moves.
+ *
  * A member in doubt (doubt.c) will not answer in this generation. Only patient traverses of servers wait for the next.
  */
 #include <errno.h>
@@ -182,6 +185,15 @@ static uint64_t part_deadline(const struct core *c, const struct traverse *t,
 		   : UINT64_MAX;
 }
 
+/* NULL: that node is not active */
+static const struct incarnation *active_on(const struct core *c, struct pnn pnn)
+{
+	for (size_t i = 0; i < c->active.n; i++)
+		if (pnn_equal(c->active.inc[i].pnn, pnn))
+			return &c->active.inc[i];
+	return NULL;
+}
+
 /* From the beginning, with the nodes that are active now. Answers to what was asked before have another ticket. */
 static void traverse_rewind(struct core *c, struct traverse *t, bool is_roll_call)
 {
@@ -315,6 +327,7 @@ int core_traverse(struct core *c, uint64_t client, const struct core_traverse *a
 	const struct db *db = db_get(c, ask->db_id);
 	size_t own = 0;
 	struct traverse *t;
+	const struct incarnation *only;
 	bool is_local;
 
 	if (db == NULL)
@@ -322,6 +335,9 @@ int core_traverse(struct core *c, uint64_t client, const struct core_traverse *a
 	is_local = db_is_replicated(db);
 	if (c->is_retired || (!is_local && !c->is_active))
 		return -EAGAIN;
+	only = ask->is_one_file ? active_on(c, ask->node) : NULL;
+	if (ask->is_one_file && only == NULL)
+		return -ESRCH;
 	TAILQ_EACH (other, &a->list, link)
 		own += other->client == client;
 	if (own >= TRAVERSE_PER_CLIENT)
@@ -334,7 +350,13 @@ int core_traverse(struct core *c, uint64_t client, const struct core_traverse *a
 	t->mode = is_local	    ? TRAVERSE_ANY_OWNER | TRAVERSE_WITH_EMPTY
 		  : ask->with_empty ? TRAVERSE_WITH_EMPTY
 				    : 0;
-	traverse_rewind(c, t, ask->is_patient);
+	if (only != NULL) {
+		t->mode |= TRAVERSE_ANY_OWNER;
+		t->ask.is_patient = false;
+	}
+	traverse_rewind(c, t, t->ask.is_patient);
+	if (only != NULL)
+		t->part[0].inc = *only;
 	TAILQ_INSERT_TAIL(&a->list, t, link);
 	a->n++;
 	c->count.traverses++;

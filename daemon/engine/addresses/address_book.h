@@ -146,6 +146,10 @@ bool book_settle(struct address_book *b);
 #define LINK_HOLD_MS  5000U
 uint64_t book_links_settle(struct address_book *b, const uint32_t *others, size_t n_others,
 			   uint64_t now_ms);
+/* Another address of this node in the service address's subnet and on its interface, which stays when that one leaves.
+ * NULL: there is none, so this node can neither keep nor forward its connections. */
+const struct book_local *book_fixed_address(const struct address_book *b,
+					    const struct book_address *a);
 /* address_serving.c: the same for the addresses that this node gives up; to be called at least each second.
  * delay_ms: the option share_fault_delay */
 #define SERVING_GRACE_MS     12000U

@@ -149,3 +149,21 @@ uint64_t book_links_settle(struct address_book *b, const uint32_t *others, size_
 	}
 	return next_ms;
 }
+
+/* With lvs_support the address stays on loopback, and accepts new connections. nftables cannot quote a '"' in a name. */
+const struct book_local *book_fixed_address(const struct address_book *b,
+					    const struct book_address *a)
+{
+	const struct book_link *link = book_link_named(b, a->link.interface);
+
+	if (link == NULL || link->is_loopback || strpbrk(link->name, "\"\\*") != NULL)
+		return NULL;
+	for (const struct book_local *l = b->local; l < b->local + b->locals; l++)
+		if (l->interface != link->index && ctdb_address_same_ip(&l->ip, &a->ip))
+			return NULL;
+	for (const struct book_local *l = b->local; l < b->local + b->locals; l++)
+		if (l->interface == link->index && l->is_usable && is_in_network(&a->ip, l) &&
+		    book_find(b, &l->ip) == NULL)
+			return l;
+	return NULL;
+}

@@ -314,6 +314,7 @@ static void addresses_settle(struct engine *e)
 		secondaries_keep(b);
 	}
 	links_settle(e);
+	connections_addresses_settled(e);
 	peers_send_report(e);
 }
 
@@ -513,12 +514,16 @@ void addresses_close(struct engine *e)
  * process gets the message, because thousands may report connections while the address leaves. */
 void addresses_connected(struct engine *e, uint64_t client, const struct ctdb_address *ip)
 {
-	const struct addresses *s = e->addresses;
+	if (addresses_is_movable(e, ip))
+		addresses_release(e, client, ip);
+}
+
+/* clients_message() asks addresses_may_release() */
+void addresses_release(struct engine *e, uint64_t client, const struct ctdb_address *ip)
+{
 	char text[CTDB_ADDRESS_TEXT_SIZE];
 
-	if (s == NULL || !s->book.is_known || book_find(&s->book, ip) == NULL ||
-	    book_is_local(&s->book, ip) ||
-	    !core_is_registered(e->core, client, CTDB_SRVID_RELEASE_IP))
+	if (!core_is_registered(e->core, client, CTDB_SRVID_RELEASE_IP))
 		return;
 	ctdb_address_text(ip, text);
 	clients_message(e, client, CTDB_SRVID_RELEASE_IP, slice_of(text, strlen(text) + 1));
@@ -567,14 +572,16 @@ bool addresses_is_movable(const struct engine *e, const struct ctdb_address *ip)
 	return e->addresses != NULL && book_find(&e->addresses->book, ip) != NULL;
 }
 
-bool addresses_may_release(const struct engine *e, struct slice text)
+bool addresses_may_release(const struct engine *e, uint64_t client, struct slice text)
 {
+	const struct kept *kept = connections_kept(e);
 	const struct addresses *s = e->addresses;
 	const char *ip_text = ctdb_text_decode(text);
 	struct ctdb_address ip;
 
 	return s != NULL && s->book.is_known && ip_text != NULL &&
-	       ctdb_address_parse(&ip, ip_text, 0) == 0 && !book_is_local(&s->book, &ip);
+	       ctdb_address_parse(&ip, ip_text, 0) == 0 && !book_is_local(&s->book, &ip) &&
+	       (kept == NULL || !kept_has(kept, client, &ip));
 }
 
 bool addresses_has_report(const struct engine *e, uint32_t pnn)

@@ -52,9 +52,11 @@ void addresses_write_mounts(const struct engine *e, struct writer *w);
 
 /* Whether it is a service address; the port is ignored */
 bool addresses_is_movable(const struct engine *e, const struct ctdb_address *ip);
-/* Whether clients may be sent this RELEASE_IP, which makes smbd drop its connections to the address: never while this
- * node has the address, whoever sends it */
-bool addresses_may_release(const struct engine *e, struct slice text);
+/* Whether a client may be sent this RELEASE_IP, which makes smbd drop its connections to the address: never while this
+ * node has the address or keeps that client's connection, whoever sends it */
+bool addresses_may_release(const struct engine *e, uint64_t client, struct slice text);
+/* Sends RELEASE_IP to one client, if it listens to that */
+void addresses_release(struct engine *e, uint64_t client, const struct ctdb_address *ip);
 /* An smbd process has reported a connection to this address. If the address left before the process could be
  * notified, it is notified now. */
 void addresses_connected(struct engine *e, uint64_t client, const struct ctdb_address *ip);
@@ -64,6 +66,10 @@ bool addresses_has_report(const struct engine *e, uint32_t pnn);
 void addresses_write_barred(const struct engine *e, struct writer *w);
 /* For answers and the status; NULL: there is none */
 const struct address_book *addresses_book(const struct engine *e);
+
+/* connections.c: cotdb-forward has started or ended; a packet from it (0 or -EBADMSG) */
+void addresses_forward_changed(struct engine *e);
+int addresses_forward_packet(struct engine *e, enum ipc_type type, struct cursor *c);
 
 /* successor.c: whether Pacemaker could move the addresses of node `from` to the active node `to` */
 bool successor_is_started(const struct engine *e, uint32_t from, uint32_t to);

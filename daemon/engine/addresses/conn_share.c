@@ -12,7 +12,7 @@
  * The nodes' lists of service addresses change at different moments. So a node reports its own connections only at
  * addresses of its own list, and keeps what others report whatever its list says.
  */
-#include "conn_share.h"
+#include "conn_private.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -67,22 +67,22 @@ static void change_write(struct writer *w, enum conn_change change, const struct
 	writer_u16(w, x->port);
 }
 
-static void news_send(struct conns *s)
+void conns_send_news(struct conns *s)
 {
 	if (s->news_len > 0)
 		s->ops->send(s->world, CONN_ALL_NODES, slice_of(s->news, s->news_len));
 	s->news_len = 0;
 }
 
-static void change_queue(struct conns *s, enum conn_change change, const struct conn_place *p,
-			 const struct conn *x)
+void conns_queue_change(struct conns *s, enum conn_change change, const struct conn_place *p,
+			const struct conn *x)
 {
 	struct writer w;
 
 	if (!p->is_shared)
 		return;
 	if (s->news_len + CHANGE_MAX > sizeof(s->news))
-		news_send(s);
+		conns_send_news(s);
 	w = writer_of(s->news + s->news_len, sizeof(s->news) - s->news_len);
 	change_write(&w, change, p, x);
 	s->news_len += w.len;
@@ -92,7 +92,9 @@ static enum conn_change change_of(const struct conn *x)
 {
 	if (x->state == CONN_ADDED)
 		return CONN_CHANGE_ADDED;
-	return x->state == CONN_OLD || x->place->has_left ? CONN_CHANGE_OLD : CONN_CHANGE_OPEN;
+	if (x->state == CONN_OLD || (x->place->has_left && x->keeping == CONN_NOT_KEPT))
+		return CONN_CHANGE_OLD;
+	return CONN_CHANGE_OPEN;
 }
 
 /* ---- places ---- */
@@ -110,37 +112,54 @@ static void place_share_if_listed(struct conns *s, struct conn_place *p)
 	p->is_shared = true;
 	LIST_EACH (x, &p->conns, link)
 		if (x->from == s->self)
-			change_queue(s, change_of(x), p, x);
+			conns_queue_change(s, change_of(x), p, x);
 }
 
-static void make_old(struct conns *s, struct conn *x)
+static void conn_set(struct conns *s, struct conn *x, enum conn_state state, uint32_t from,
+		     uint64_t owner)
 {
-	x->state = CONN_OLD;
+	if (state != CONN_OPEN || from != s->self)
+		x->keeping = CONN_NOT_KEPT;
+	x->state = state;
+	x->from = from;
+	x->owner = owner;
+	s->ops->changed(s->world, x);
+}
+
+static void conn_forget(struct conns *s, struct conn *x)
+{
+	conn_set(s, x, CONN_OLD, CONN_NO_NODE, 0);
+	conn_free(&s->table, x);
+}
+
+void conns_make_old(struct conns *s, struct conn *x)
+{
+	conn_set(s, x, CONN_OLD, CONN_NO_NODE, 0);
 	x->place->quiet_s = 0;
-	x->owner = 0;
-	x->from = CONN_NO_NODE;
 	if (is_holder(s, x->place))
 		s->needs_tickle = x->place->needs_tickle = true;
 }
 
-/* Marks all open connections of that node as old */
+/* Marks that node's open connections as old, unless it keeps them */
 static void make_old_of(struct conns *s, struct conn_place *p, uint32_t pnn)
 {
 	LIST_EACH (x, &p->conns, link)
-		if (x->state == CONN_OPEN && x->from == pnn)
-			make_old(s, x);
+		if (x->state == CONN_OPEN && x->from == pnn && !conn_outlives_move(s, x))
+			conns_make_old(s, x);
 }
 
-/* Makes this node the holder: only the connections of its own processes are alive */
+/* Makes this node the holder: only the connections of its own processes are alive, and those that others keep */
 static void place_hold(struct conns *s, struct conn_place *p)
 {
 	p->holder = s->self;
-	change_queue(s, CONN_CHANGE_ARRIVED, p, NULL);
-	LIST_EACH (x, &p->conns, link)
+	conns_queue_change(s, CONN_CHANGE_ARRIVED, p, NULL);
+	LIST_EACH (x, &p->conns, link) {
+		x->keeping = CONN_NOT_KEPT;
 		if (x->state == CONN_OPEN && x->from == s->self && x->owner != 0)
-			change_queue(s, CONN_CHANGE_OPEN, p, x);
-		else
-			make_old(s, x);
+			conns_queue_change(s, CONN_CHANGE_OPEN, p, x);
+		else if (!conn_outlives_move(s, x))
+			conns_make_old(s, x);
+	}
 	/* Even without old connections: late reports may bring some, and the neighbours need the announcement */
 	s->needs_tickle = p->needs_tickle = true;
 }
@@ -181,11 +200,9 @@ void conns_opened(struct conns *s, uint64_t owner, const struct ctdb_connection 
 	if (x == NULL)
 		return;
 	is_known = x->state == CONN_OPEN && x->from == s->self;
-	x->state = CONN_OPEN;
-	x->owner = owner;
-	x->from = s->self;
+	conn_set(s, x, CONN_OPEN, s->self, owner);
 	if (!is_known)
-		change_queue(s, change_of(x), x->place, x);
+		conns_queue_change(s, change_of(x), x->place, x);
 }
 
 static struct conn *find_owned(struct conns *s, uint64_t owner, const struct ctdb_connection *c)
@@ -201,12 +218,13 @@ void conns_ended(struct conns *s, uint64_t owner, const struct ctdb_connection *
 
 	if (x == NULL)
 		return;
-	if (x->place->has_left && x->place->is_shared) {
-		make_old(s, x);
+	if (x->keeping == CONN_NOT_KEPT && x->place->has_left && x->place->is_shared) {
+		conns_make_old(s, x);
 		return;
 	}
-	change_queue(s, CONN_CHANGE_ENDED, x->place, x);
-	conn_free(&s->table, x);
+	conns_note_end(s, x);
+	conns_queue_change(s, CONN_CHANGE_ENDED, x->place, x);
+	conn_forget(s, x);
 }
 
 void conns_passed(struct conns *s, uint64_t owner, const struct ctdb_connection *c)
@@ -225,17 +243,18 @@ void conns_added(struct conns *s, const struct ctdb_connection *c)
 	if (x == NULL || x->state != CONN_OLD)
 		return;
 	x->state = CONN_ADDED;
-	change_queue(s, CONN_CHANGE_ADDED, x->place, x);
+	conns_queue_change(s, CONN_CHANGE_ADDED, x->place, x);
 }
 
 void conns_removed(struct conns *s, const struct ctdb_connection *c)
 {
 	struct conn *x = conn_of(s, c, false);
 
-	if (x == NULL)
+	/* A connection that a move would keep is not tickled anyway, and has to stay known */
+	if (x == NULL || conn_is_routed(x))
 		return;
-	change_queue(s, CONN_CHANGE_REMOVED, x->place, x);
-	conn_free(&s->table, x);
+	conns_queue_change(s, CONN_CHANGE_REMOVED, x->place, x);
+	conn_forget(s, x);
 }
 
 /* ---- service addresses ---- */
@@ -258,11 +277,16 @@ static void place_leave(struct conns *s, struct conn_place *p)
 	p->is_here = false;
 	p->has_left = true;
 	p->needs_tickle = p->is_tickling = false;
+	if (conn_next_hop(p, s->self) != NULL) /* the others take LEFT for a promise to keep all */
+		LIST_EACH (x, &p->conns, link)
+			if (x->state == CONN_OPEN && x->from == s->self &&
+			    x->keeping == CONN_NOT_KEPT)
+				conns_queue_change(s, CONN_CHANGE_OLD, p, x);
 	if (is_holder(s, p))
 		p->holder = CONN_NO_NODE;
 	else if (p->holder != CONN_NO_NODE) /* another node was faster: take_arrived() */
 		make_old_of(s, p, s->self);
-	change_queue(s, CONN_CHANGE_LEFT, p, NULL);
+	conns_queue_change(s, CONN_CHANGE_LEFT, p, NULL);
 }
 
 void conns_left(struct conns *s, const struct ctdb_address *ip)
@@ -289,13 +313,14 @@ void conns_tickled(struct conns *s, const struct ctdb_address *ip)
 		return;
 	p->is_tickling = false;
 	forget_old(s, p);
-	change_queue(s, CONN_CHANGE_TICKLED, p, NULL);
+	conns_queue_change(s, CONN_CHANGE_TICKLED, p, NULL);
 }
 
 /* ---- other nodes ---- */
 
 void conns_node_gone(struct conns *s, uint32_t pnn)
 {
+	(void)conns_take_hops(s, pnn, slice_of(NULL, 0));
 	LIST_EACH (p, &s->table.places, link)
 		place_lost(s, p, pnn);
 }
@@ -322,7 +347,8 @@ void conns_node_back(struct conns *s, uint32_t pnn)
 {
 	struct snapshot a = { .s = s, .pnn = pnn };
 
-	news_send(s);
+	conns_send_news(s);
+	conns_send_hops(s, pnn);
 	a.w = writer_of(s->news, sizeof(s->news)); /* it is empty, and nobody adds to it here */
 	LIST_EACH (p, &s->table.places, link) {
 		if (is_holder(s, p))
@@ -340,20 +366,23 @@ void conns_node_back(struct conns *s, uint32_t pnn)
 static void take_arrived(struct conns *s, uint32_t from, struct conn_place *p)
 {
 	p->holder = from;
+	p->arrivals++;
 	p->needs_tickle = p->is_tickling = false;
 	LIST_EACH (x, &p->conns, link)
-		if (x->from != s->self || p->has_left)
-			make_old(s, x);
+		if ((x->from != s->self || p->has_left) && !conn_outlives_move(s, x))
+			conns_make_old(s, x);
 }
 
 static void take_open(struct conns *s, uint32_t from, struct conn *x)
 {
-	x->state = CONN_OPEN;
-	x->owner = 0;
-	x->from = from;
+	const uint64_t keeper = x->keeping != CONN_NOT_KEPT ? x->owner : 0;
+
+	conn_set(s, x, CONN_OPEN, from, 0);
+	if (keeper != 0)
+		s->ops->superseded(s->world, keeper, &x->place->ip);
 	/* A late report from the previous holder */
-	if (is_holder(s, x->place) && x->place->is_tickling)
-		make_old(s, x);
+	if (is_holder(s, x->place) && x->place->is_tickling && !conn_outlives_move(s, x))
+		conns_make_old(s, x);
 }
 
 /* Applies another node's change of one connection */
@@ -365,12 +394,14 @@ static void take_change(struct conns *s, uint32_t from, enum conn_change change,
 
 	switch (change) {
 	case CONN_CHANGE_ENDED:
-		if (x != NULL && x->state == CONN_OPEN && x->from == from)
-			conn_free(&s->table, x);
+		if (x == NULL || x->state != CONN_OPEN || x->from != from)
+			return;
+		conns_note_end(s, x);
+		conn_forget(s, x);
 		return;
 	case CONN_CHANGE_REMOVED:
-		if (x != NULL)
-			conn_free(&s->table, x);
+		if (x != NULL && !conn_is_routed(x))
+			conn_forget(s, x);
 		return;
 	default:
 		break;
@@ -384,7 +415,7 @@ static void take_change(struct conns *s, uint32_t from, enum conn_change change,
 	else if (change == CONN_CHANGE_ADDED && x->state == CONN_OLD)
 		x->state = CONN_ADDED;
 	else if (change == CONN_CHANGE_OLD && (is_new || x->from == from))
-		make_old(s, x);
+		conns_make_old(s, x);
 }
 
 static int read_address(struct cursor *c, uint16_t family, struct ctdb_address *a)
@@ -460,13 +491,13 @@ void conns_tick(struct conns *s)
 
 bool conns_has_news(const struct conns *s)
 {
-	return s->news_len > 0 || s->needs_tickle;
+	return s->news_len > 0 || (s->needs_tickle && !s->delays_tickle);
 }
 
 void conns_flush(struct conns *s)
 {
-	news_send(s);
-	if (!s->needs_tickle)
+	conns_send_news(s);
+	if (!s->needs_tickle || s->delays_tickle)
 		return;
 	s->needs_tickle = false;
 	LIST_EACH (p, &s->table.places, link)

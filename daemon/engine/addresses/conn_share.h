@@ -14,7 +14,12 @@
  *   conns_node_gone the connections of that node are old        nothing: all see it go
  *   conns_node_back                                             to that node: all of its own, and all old ones
  *
- * A message is a list of changes, in their order:
+ * With keep_connections, a node names a next hop for an address. Its open connections then stay open through ARRIVED and
+ * LEFT. It sends OLD for each one that it does not keep, before LEFT or at any time after.
+ *
+ * A list of next hops replaces that node's previous one. It is a message of its own, which releases up to 0.5 drop:
+ *   to the end: the service address and the next hop, as struct ctdb_address
+ * Any other message is a list of changes, in their order:
  *   u8 enum conn_change, u8 4 or 6, our address (4 or 16 bytes); but for ARRIVED, TICKLED and LEFT also
  *   the client's address, u16 the client's port, u16 ours
  */
@@ -43,6 +48,12 @@ struct conn_ops {
 	bool (*is_service_address)(void *world, const struct ctdb_address *ip);
 	/* The address is here, and its old connections are to be tickled, all of them again; conns_tickled() follows */
 	void (*tickle)(void *world, const struct ctdb_address *ip, const char *interface);
+	/* Sends a list of next hops, in order with the other messages */
+	void (*send_hops)(void *world, uint32_t pnn, struct slice data);
+	/* The connection has another state, node, process or next hop. It is old before it is forgotten. */
+	void (*changed)(void *world, const struct conn *x);
+	/* That process's kept connection is dead, because its client has connected from the same port to another node */
+	void (*superseded)(void *world, uint64_t owner, const struct ctdb_address *ip);
 };
 
 #define CONN_MESSAGE_MAX (32U << 10)
@@ -51,7 +62,8 @@ struct conns {
 	const struct conn_ops *ops;
 	void *world;
 	uint32_t self;
-	bool needs_tickle; /* for some address */
+	bool needs_tickle;  /* for some address */
+	bool delays_tickle; /* set by the caller, while the kernel is not ready for the answers */
 	size_t news_len;
 	uint8_t news[CONN_MESSAGE_MAX]; /* for all others; conns_flush() sends it */
 };
@@ -87,6 +99,21 @@ void conns_tick(struct conns *s);
 bool conns_has_news(const struct conns *s);
 /* Sends what has changed, and has old connections tickled. To be called soon after any of the above. */
 void conns_flush(struct conns *s);
+
+/* ---- conn_keep.c ---- */
+
+/* NULL: that node does not keep its connections to the address */
+const struct ctdb_address *conn_next_hop(const struct conn_place *p, uint32_t pnn);
+/* Whether it is open, on a node with a next hop */
+bool conn_is_routed(const struct conn *x);
+/* Takes a node's list of next hops, and sends this node's own on to the others. -EBADMSG: nothing has changed. */
+int conns_take_hops(struct conns *s, uint32_t from, struct slice list);
+/* Before conns_left(): this node's processes keep their connections. Returns how many there are. */
+size_t conns_keep(struct conns *s, struct conn_place *p);
+/* This node no longer keeps the connection, and the holder is to tickle its client */
+void conns_give_up(struct conns *s, struct conn *x);
+/* Whether a node that does not have the address serves the connection */
+bool conn_is_kept(const struct conns *s, const struct conn *x);
 
 size_t conns_count(const struct conns *s, const struct ctdb_address *ip);
 /* Calls f for each connection of an address, in any order. f must not change them. */

@@ -26,6 +26,7 @@ void conn_table_close(struct conn_table *t)
 		LIST_EACH (x, &p->conns, link)
 			conn_free(t, x);
 		LIST_REMOVE(p, link);
+		free(p->hops);
 		free(p);
 	}
 	free(t->bucket);
@@ -64,10 +65,11 @@ struct conn_place *conn_place_find(struct conn_table *t, const struct ctdb_addre
 void conn_places_tidy(struct conn_table *t)
 {
 	LIST_EACH (p, &t->places, link) {
-		if (p->is_shared || p->n > 0 || p->holder != CONN_NO_NODE)
+		if (p->is_shared || p->n > 0 || p->holder != CONN_NO_NODE || p->hops_n > 0)
 			continue;
 		LIST_REMOVE(p, link);
 		t->places_n--;
+		free(p->hops);
 		free(p);
 	}
 }

@@ -22,6 +22,9 @@ enum conn_state {
 	CONN_ADDED, /* by `ctdb addtickle`: no process has it, and a move makes it old */
 };
 
+/* A connection of this node whose address is elsewhere (kept.c) */
+enum conn_keeping { CONN_NOT_KEPT, CONN_KEPT, CONN_HELD, CONN_QUIET };
+
 struct conn {
 	LIST_ENTRY(conn) chain; /* those with this hash */
 	LIST_ENTRY(conn) link;	/* those of its place */
@@ -31,9 +34,16 @@ struct conn {
 	enum conn_state state;
 	uint8_t client[16]; /* as ctdb_address.ip */
 	uint16_t client_port, port;
+	enum conn_keeping keeping;
 };
 
 LIST_HEAD(conn_list, conn);
+
+/* A node keeps its connections to an address, and their packets are to be sent to this fixed address of it */
+struct conn_hop {
+	uint32_t pnn;
+	struct ctdb_address ip;
+};
 
 /* An address of ours, and its connections */
 struct conn_place {
@@ -50,6 +60,15 @@ struct conn_place {
 	bool needs_tickle; /* it is here, and some are old */
 	bool is_tickling;
 	uint32_t quiet_s; /* since a connection last became old */
+	struct conn_hop *hops;
+	size_t hops_n;
+	uint32_t arrivals; /* how often another node has reported its arrival */
+	struct {	   /* for kept.c */
+		bool has_any;
+		uint32_t proved_arrivals, nowhere_s;
+		uint32_t broken, ended, ended_s; /* connections that no event has reported yet */
+		uint32_t ended_pnn;
+	} kept;
 };
 
 struct conn_table {
@@ -71,7 +90,7 @@ bool conn_normal(struct ctdb_connection *c);
 /* Finds an address, or with `make` adds it. NULL: it is unknown, or there are too many */
 struct conn_place *conn_place_find(struct conn_table *t, const struct ctdb_address *ip, bool make);
 
-/* Forgets addresses that are not service addresses, and have neither connections nor a holder */
+/* Forgets addresses that are not service addresses, and have no connections, holder or next hops */
 void conn_places_tidy(struct conn_table *t);
 
 /* c is normalized, and its server is p's address. A new entry starts as CONN_OLD. NULL: not found, or too many */

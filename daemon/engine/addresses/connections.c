@@ -12,6 +12,7 @@
 #include "address_book.h"
 #include "daemon/common/log.h"
 #include "daemon/engine/controls/control.h"
+#include "kept.h"
 #include "tickle.h"
 
 #define GATHER_MS 5U
@@ -20,6 +21,8 @@ struct connections {
 	struct clients *clients;
 	struct conns *conns;
 	struct tickle *tickle;
+	struct forwarding forwarding;
+	struct kept kept;
 	bool has_timer;
 	loop_timer timer;
 	uint64_t boot_id[CORE_MAX_NODES]; /* by pnn; 0: no member */
@@ -27,16 +30,37 @@ struct connections {
 
 /* ---- what conn_share.c wants ---- */
 
-static void world_send(void *world, uint32_t pnn, struct slice data)
+static void members_tell(struct connections *s, uint32_t pnn, uint32_t opcode, struct slice data)
 {
-	struct connections *s = world;
-	struct req_control m = { .opcode = COTDB_CONTROL_CONNECTIONS,
-				 .flags = CTDB_CONTROL_NOREPLY,
-				 .data = data };
+	struct req_control m = { .opcode = opcode, .flags = CTDB_CONTROL_NOREPLY, .data = data };
 
 	for (uint32_t i = 0; i < CORE_MAX_NODES; i++)
 		if (s->boot_id[i] != 0 && (pnn == CONN_ALL_NODES || pnn == i))
 			control_tell(s->clients, i, &m);
+}
+
+static void world_send(void *world, uint32_t pnn, struct slice data)
+{
+	members_tell(world, pnn, COTDB_CONTROL_CONNECTIONS, data);
+}
+
+static void world_send_hops(void *world, uint32_t pnn, struct slice data)
+{
+	members_tell(world, pnn, COTDB_CONTROL_NEXT_HOPS, data);
+}
+
+static void world_changed(void *world, const struct conn *x)
+{
+	struct connections *s = world;
+
+	forwarding_route(&s->forwarding, x);
+}
+
+static void world_superseded(void *world, uint64_t owner, const struct ctdb_address *ip)
+{
+	struct connections *s = world;
+
+	addresses_release(s->clients->engine, owner, ip);
 }
 
 static bool world_is_service_address(void *world, const struct ctdb_address *ip)
@@ -76,20 +100,31 @@ static const struct conn_ops world_ops = {
 	.send = world_send,
 	.is_service_address = world_is_service_address,
 	.tickle = world_tickle,
+	.send_hops = world_send_hops,
+	.changed = world_changed,
+	.superseded = world_superseded,
 };
+
+static void flush(struct connections *s)
+{
+	kept_settle(&s->kept);
+	forwarding_flush(&s->forwarding);
+	conns_flush(s->conns);
+}
 
 static void gathered(void *data)
 {
 	struct connections *s = data;
 
 	s->has_timer = false;
-	conns_flush(s->conns);
+	flush(s);
 	engine_after_event(s->clients->engine);
 }
 
 static void changed(struct connections *s)
 {
-	if (!s->has_timer && conns_has_news(s->conns))
+	kept_settle(&s->kept);
+	if (!s->has_timer && (conns_has_news(s->conns) || s->forwarding.has_news))
 		s->has_timer = loop_timer_add(s->clients->engine->loop, GATHER_MS, s, gathered,
 					      &s->timer) == 0;
 }
@@ -114,6 +149,9 @@ int connections_open(struct clients *c)
 	e->connections = s;
 	s->clients = c;
 	s->conns = conns_new(e->pnn, e->boot_id, &world_ops, s);
+	s->forwarding.engine = e;
+	s->forwarding.conns = s->conns;
+	s->kept = (struct kept){ .engine = e, .conns = s->conns, .forwarding = &s->forwarding };
 	s->tickle = tickle_new(e, tickled, s);
 	return s->conns != NULL && s->tickle != NULL ? 0 : -ENOMEM;
 }
@@ -141,8 +179,9 @@ void connections_address_arrived(struct engine *e, const struct ctdb_address *ip
 
 	if (s == NULL)
 		return;
+	forwarding_settle(&s->forwarding);
 	conns_arrived(s->conns, ip, interface);
-	conns_flush(s->conns);
+	flush(s);
 }
 
 void connections_address_left(struct engine *e, const struct ctdb_address *ip)
@@ -151,9 +190,18 @@ void connections_address_left(struct engine *e, const struct ctdb_address *ip)
 
 	if (s == NULL)
 		return;
+	kept_address_left(&s->kept, ip);
 	conns_left(s->conns, ip);
 	tickle_end(s->tickle, ip);
-	changed(s);
+	flush(s); /* before the address's departure is reported: see is_settled() in forwarding.c */
+}
+
+void connections_addresses_settled(struct engine *e)
+{
+	if (e->connections == NULL)
+		return;
+	forwarding_settle(&e->connections->forwarding);
+	changed(e->connections);
 }
 
 void connections_node_changed(struct engine *e)
@@ -172,8 +220,10 @@ void connections_node_changed(struct engine *e)
 
 		if (before == now[i])
 			continue;
-		if (before != 0)
+		if (before != 0) {
+			kept_node_gone(&s->kept, i, before);
 			conns_node_gone(s->conns, i);
+		}
 		/* Its snapshot includes the changes that are still queued for the others */
 		s->boot_id[i] = now[i];
 		if (now[i] != 0)
@@ -231,8 +281,19 @@ int connections_received(struct engine *e, uint32_t from, struct slice message)
 	return rc;
 }
 
+int connections_take_hops(struct engine *e, uint32_t from, struct slice list)
+{
+	int rc = from != e->pnn ? conns_take_hops(e->connections->conns, from, list) : 0;
+
+	changed(e->connections);
+	return rc;
+}
+
 void connections_second(struct engine *e)
 {
+	/* cotdb-forward's answers show that it is alive */
+	e->connections->forwarding.has_news |= e->options->number[OPTION_keep_connections] != 0;
+	kept_second(&e->connections->kept);
 	conns_tick(e->connections->conns);
 	changed(e->connections);
 }
@@ -247,4 +308,40 @@ bool connections_announce(struct engine *e, const struct ctdb_address *ip, const
 	if (!tickle_is_running(t, ip)) /* a running tickle announces it too */
 		tickle_begin(t, ip, interface, NULL, 0);
 	return true;
+}
+
+/* ---- kept connections ---- */
+
+void addresses_forward_changed(struct engine *e)
+{
+	if (e->connections == NULL)
+		return;
+	forwarding_reset(&e->connections->forwarding);
+	flush(e->connections);
+}
+
+int addresses_forward_packet(struct engine *e, enum ipc_type type, struct cursor *c)
+{
+	struct connections *s = e->connections;
+	int rc = 0;
+
+	if (s == NULL)
+		return 0;
+	if (type == IPC_FORWARD_STATE)
+		rc = forwarding_take_state(&s->forwarding, c);
+	else if (type == IPC_FORWARD_VERDICTS)
+		rc = kept_take_verdicts(&s->kept, c);
+	flush(s);
+	return rc;
+}
+
+const struct kept *connections_kept(const struct engine *e)
+{
+	return e->connections != NULL ? &e->connections->kept : NULL;
+}
+
+void connections_change_kept(struct engine *e, enum kept_change change, uint32_t *pids, size_t n)
+{
+	kept_change(&e->connections->kept, change, pids, n);
+	flush(e->connections);
 }

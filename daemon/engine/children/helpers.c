@@ -226,6 +226,7 @@ static void supervisor_heartbeat(void *data)
 	floors_watch(e);
 	reclock_watch(e);
 	watch_second(e);
+	forward_settle(e);
 	events_look(e);
 	if (loop_timer_add(e->loop, HEARTBEAT_MS, e, supervisor_heartbeat,
 			   &e->helpers->heartbeat_timer) != 0)
@@ -305,6 +306,7 @@ void helpers_close(struct engine *e)
 	helper_close(&h->reclock.helper);
 	helper_close(&h->pacemaker.helper);
 	helper_close(&h->watch.helper);
+	helper_close(&h->forward.helper);
 	serving_facts_free(&e->facts);
 	channel_close(&h->supervisor);
 	free(h);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * helpers.h: the engine's channels to the processes that may block: its supervisor (fd 3), the
- * reclock helper, the Pacemaker helper and cotdb-watch. A helper that dies is started again with back-off.
+ * reclock helper, the Pacemaker helper, cotdb-watch and cotdb-forward. A helper that dies is started again with back-off.
  */
 #ifndef COTDB_HELPERS_H
 #define COTDB_HELPERS_H
@@ -37,6 +37,9 @@ void helpers_status_changed(struct engine *e);
 void helpers_nodes_changed(struct engine *e);
 /* Other addresses may be barred from this node (address_link.c): reports them to Pacemaker */
 void helpers_links_changed(struct engine *e);
+
+/* To cotdb-forward, if it runs. It gets all messages in order, or is restarted. */
+void helpers_forward_send(struct engine *e, const struct writer *w);
 
 /* What came of helpers_standby(): error is an errno. ticket 0: all of them have failed, for the helper
  * has ended. */
@@ -85,5 +88,6 @@ void helpers_reclock_status(const struct engine *e, struct helper_status *s);
 void helpers_floors_status(const struct engine *e, struct helper_status *s);
 void helpers_pacemaker_status(const struct engine *e, struct helper_status *s);
 void helpers_watch_status(const struct engine *e, struct helper_status *s);
+void helpers_forward_status(const struct engine *e, struct helper_status *s);
 
 #endif

@@ -29,6 +29,7 @@ void helpers_options_packet(struct engine *e, struct cursor *c)
 	if (options_receive(e->options, c, &next) != 0)
 		return;
 	engine_reload(e, &next);
+	forward_settle(e);
 	helper_send_options(&e->helpers->reclock.helper, &w);
 	helper_send_options(&e->helpers->pacemaker.helper, &w);
 }

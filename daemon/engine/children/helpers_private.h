@@ -80,6 +80,12 @@ struct watcher {
 	uint64_t cib_version;
 };
 
+struct forwarder {
+	struct helper helper;
+	unsigned int silent_s; /* counted, so that a pause of the engine is not held against it */
+	bool has_dropped;      /* a message to it */
+};
+
 struct helpers {
 	struct channel supervisor;
 	loop_timer heartbeat_timer;
@@ -88,6 +94,7 @@ struct helpers {
 	struct reclock reclock;
 	struct pacemaker pacemaker;
 	struct watcher watch;
+	struct forwarder forward;
 	/* What the supervisor was last sent */
 	enum reason told_reason;
 	bool is_told, told_active;
@@ -107,6 +114,8 @@ void pacemaker_open(struct engine *e);
 void pacemaker_status_changed(struct engine *e, const struct core_status *s);
 void watch_open(struct engine *e);
 void watch_second(struct engine *e);
+/* Every second, and after a reload: starts or ends cotdb-forward as the option says, and restarts one that hangs */
+void forward_settle(struct engine *e);
 /* IPC_SMBD; not 0: it is malformed */
 int watch_smbd_packet(struct engine *e, struct cursor *c);
 

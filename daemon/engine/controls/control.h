@@ -13,6 +13,7 @@
  *   control_client.c   about a connection
  *   control_process.c  about the processes behind connections, here and on other nodes
  *   control_tcp.c      TCP connections of Samba's clients, and their tickles
+ *   control_kept.c     those that stay on this node when their address moves
  *   control_db.c       about databases
  *   control_events.c   the journal of events, and the flight recorder
  *   control_health.c   whether one is good
@@ -134,6 +135,10 @@ int32_t control_db_find(struct control_request *r, struct control_answer *a,
 
 /* control_detach.c */
 void control_detach_close(struct clients *s);
+
+/* control_hot.c: answers with that object as text, and takes it; returns the status */
+struct json_object;
+int32_t control_answer_json(struct control_answer *a, struct json_object *object);
 
 /* control_restore.c */
 bool control_restore_is_running(struct clients *s, uint32_t db_id);

@@ -28,8 +28,7 @@
 #define PEEK_BYTES   (32U << 10)
 #define BEHIND_BYTES (8U << 10)
 
-/* Takes the object */
-static int32_t answer_json(struct control_answer *a, json *object)
+int32_t control_answer_json(struct control_answer *a, json *object)
 {
 	const char *text = json_object_to_json_string_ext(object, JSON_C_TO_STRING_PLAIN);
 	int32_t status = text != NULL ? 0 : control_refuse(a, "out of memory");
@@ -93,7 +92,7 @@ int32_t control_hot_records(struct control_request *r, struct control_answer *a)
 	for (size_t i = 0; i < n; i++)
 		json_object_array_add(records, hot_json(r->clients, &hot[i]));
 	json_object_object_add(to, "records", records);
-	return answer_json(a, to);
+	return control_answer_json(a, to);
 }
 
 int32_t control_peek(struct control_request *r, struct control_answer *a)
@@ -115,7 +114,7 @@ int32_t control_peek(struct control_request *r, struct control_answer *a)
 		return control_refuse(a, "%s is not a volatile database", info.name);
 	to = json_object_new_object();
 	if (store_trylock(e, k.db_id, k.key) != 0)
-		return answer_json(a, to);
+		return control_answer_json(a, to);
 	if (store_get(e, k.db_id, k.key, &h, &body) == 0) {
 		add_number(to, "rsn", h.rsn);
 		add_bool(to, "is_owner", h.dmaster.v == e->pnn);
@@ -127,5 +126,5 @@ int32_t control_peek(struct control_request *r, struct control_answer *a)
 		add_number(to, "room", STORE_BODY_ROOM);
 	}
 	store_unlock(e, k.db_id, k.key);
-	return answer_json(a, to);
+	return control_answer_json(a, to);
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * control_traverse.c: TRAVERSE_START and TRAVERSE_START_EXT. The answer precedes the first record:
+ * control_traverse.c: TRAVERSE_START, TRAVERSE_START_EXT and TRAVERSE_FILE. The answer precedes the first record:
  * the core begins when the client's output has drained, which is looked at when the event is over
  * and the answer stands in it.
  */
@@ -51,6 +51,8 @@ static int32_t traverse_start(struct control_request *r, struct control_answer *
 	case -EAGAIN:
 		a->cause = ANSWER_TRAVERSE_NOT_ACTIVE;
 		return control_refuse_inactive(r->clients, a);
+	case -ESRCH:
+		return control_refuse(a, "that node is not active");
 	case -EBUSY:
 		return control_refuse(a, "this connection has too many traverses at once");
 	default:
@@ -85,6 +87,23 @@ int32_t control_traverse_start_ext(struct control_request *r, struct control_ans
 						       .tag = t.reqid,
 						       .srvid = t.srvid,
 						       .with_empty = t.with_empty != 0 });
+}
+
+int32_t control_traverse_file(struct control_request *r, struct control_answer *a)
+{
+	struct cursor c = cursor_of(r->data.p, r->data.len);
+	struct ctdb_traverse_all t;
+
+	if (r->client == NULL)
+		return control_refuse(a, "this control is for the clients of this node");
+	if (ctdb_traverse_all_decode(&c, &t) != 0 || t.pnn >= CORE_MAX_NODES)
+		return control_refuse(a, "malformed traverse");
+	return traverse_start(r, a,
+			      &(struct core_traverse){ .db_id = t.db_id,
+						       .tag = t.reqid,
+						       .srvid = t.srvid,
+						       .is_one_file = true,
+						       .node = pnn_of(t.pnn) });
 }
 
 /* ---- the core's ops ---- */

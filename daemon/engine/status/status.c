@@ -31,7 +31,7 @@
  *    "pacemaker": { "is_connected": true, HELPER },
  *       (HELPER: "is_alive": true, "pid": 124, "restarts": 0, "waiting_ms": 0, "latency_us": 90,
  *        "text": "")
- *    "allow_unfenced": false, "encrypt": false, (options)
+ *    "allow_unfenced": false, "encrypt": false, "keep_connections": false, (options)
  *    "realtime": { "state": "on" (or "off", "busy", "corosync", "refused"), "text": "real-time" }, (realtime.h)
  *    "options": { "recovery_lock": "/clusterfs/.cotdb.lock", "port": "4379", ... },
  *       (all of options.def that are in force, as they were given or as their default is written)
@@ -59,6 +59,9 @@
  *                     "node": { "pnn": 0, "name": "node1" } (that has it; null: no node reports it),
  *                     "interface": "eth0" (there; null), "also_on": null (or another node that has it, which
  *                     should not be), "connections": 0 (of clients, on all nodes),
+ *                     "move_keeps": false (they would stay through a move), "move_resets_because": "..." (or null),
+ *                     "kept_on": [ { "pnn": 1, "name": "node2", "connections": 3 }, ... ] (those of them that other
+ *                     nodes serve), "forward_error": null (or why this node can neither keep nor forward any),
  *                     "no_link_on": [ { "pnn": 1, "name": "node2", "interface": "eth0" }, ... ] (nodes that have
  *                     no link for it, or have had it back for less than 5 s), "promote_error": null (or why this
  *                     node, which has it, cannot turn promote_secondaries on) }, ... ],
@@ -78,7 +81,7 @@
  *                 "tcp": [ "192.0.2.77:40000 192.0.2.1:445", ... (4 at most) ] }, ... (256 at most)
  * ] },
  *    "processes": [ { "program": "cotdbd" | "cotdb-engine" | "cotdb-reclock" | "cotdb-pacemaker" | "cotdb-tdb-worker"
- *                                | "cotdb-floors" | "cotdb-watch"
+ *                                | "cotdb-floors" | "cotdb-watch" | "cotdb-forward"
  *                     | "smbd" | "winbindd" (the main process), "pid": 122, "age_ms": 5000,
  *                     "is_suspended": false (by a signal), "is_restarted": false (after a failure) }, ... ],
  *    "samba": { "version": "4.22.4" (null: ocf:cotdb:smbd has not started it), "connections": 2 (of SMB clients),
@@ -257,6 +260,7 @@ static int status_json(struct clients *s, struct writer *w)
 	json_object_object_add(to, "recovery_lock", status_lock_json(e, &c));
 	json_object_object_add(to, "pacemaker", status_pacemaker_json(e));
 	add_bool(to, "allow_unfenced", e->options->number[OPTION_allow_unfenced] != 0);
+	add_bool(to, "keep_connections", e->options->number[OPTION_keep_connections] != 0);
 	add_bool(to, "encrypt", e->options->number[OPTION_encrypt] != 0);
 	json_object_object_add(to, "realtime", status_realtime_json());
 	json_object_object_add(to, "options", status_options_json(e));

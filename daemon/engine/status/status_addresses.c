@@ -2,6 +2,7 @@
 /* status_addresses.c: the service addresses, for status.c */
 #include "daemon/engine/addresses/address_book.h"
 #include "daemon/engine/addresses/connections.h"
+#include "lib/utf8.h"
 #include "status_json.h"
 
 static void add_node(json *to, const char *member, const struct engine *e, uint32_t pnn)
@@ -42,6 +43,48 @@ static json *no_link_json(const struct engine *e, const struct book_address *a)
 	return list;
 }
 
+static json *kept_json(const struct engine *e, const struct book_address *a)
+{
+	const struct kept *k = connections_kept(e);
+	const struct conn_place *p =
+	    k != NULL ? conn_place_find(&k->conns->table, &a->ip, false) : NULL;
+	json *list = json_object_new_array();
+
+	for (size_t i = 0; p != NULL && i < p->hops_n; i++) {
+		uint32_t pnn = p->hops[i].pnn;
+		uint64_t n = 0;
+		json *node;
+
+		LIST_EACH (x, &p->conns, link)
+			n += x->from == pnn && conn_is_kept(k->conns, x);
+		if (n == 0)
+			continue;
+		node = json_object_new_object();
+		add_number(node, "pnn", pnn);
+		add_node_name(node, e->core, pnn);
+		add_number(node, "connections", n);
+		json_object_array_add(list, node);
+	}
+	return list;
+}
+
+static void keeping_add(json *to, const struct engine *e, const struct book_address *a)
+{
+	const struct kept *k = connections_kept(e);
+	char why[KEPT_WHY_SIZE] = "no node has the address";
+	bool keeps = k != NULL && a->pnn != CORE_UNKNOWN_PNN && kept_is_possible(k, a, a->pnn, why);
+
+	utf8_clean(why);
+	add_text(to, "move_resets_because", keeps ? NULL : why);
+	add_bool(to, "move_keeps", keeps);
+	json_object_object_add(to, "kept_on", kept_json(e, a));
+	if (k == NULL)
+		return;
+	keeps = kept_forwards(k, conn_place_find(&k->conns->table, &a->ip, false), e->pnn, why);
+	utf8_clean(why);
+	add_text(to, "forward_error", keeps ? NULL : why);
+}
+
 static json *address_json(const struct engine *e, const struct book_address *a)
 {
 	json *to = json_object_new_object();
@@ -54,6 +97,7 @@ static json *address_json(const struct engine *e, const struct book_address *a)
 	add_text(to, "interface", a->interface[0] != '\0' ? a->interface : NULL);
 	add_node(to, "also_on", e, a->rival);
 	add_number(to, "connections", connections_count(e, &a->ip));
+	keeping_add(to, e, a);
 	json_object_object_add(to, "no_link_on", no_link_json(e, a));
 	add_text(to, "promote_error", a->promote_error != 0 ? strerror(a->promote_error) : NULL);
 	return to;

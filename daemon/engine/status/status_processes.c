@@ -89,17 +89,20 @@ json *status_processes_json(struct clients *s)
 	struct engine *e = s->engine;
 	json *list = json_object_new_array();
 	struct helper_status lock = { 0 }, pacemaker = { 0 }, floors = { 0 }, watch = { 0 };
+	struct helper_status forward = { 0 };
 
 	helpers_reclock_status(e, &lock);
 	helpers_pacemaker_status(e, &pacemaker);
 	helpers_floors_status(e, &floors);
 	helpers_watch_status(e, &watch);
+	helpers_forward_status(e, &forward);
 	process_add(list, "cotdbd", getppid(), false);
 	process_add(list, "cotdb-engine", getpid(), getenv(IPC_ENV_RESTARTED) != NULL);
 	process_add(list, "cotdb-reclock", (pid_t)lock.pid, lock.restarts > 0);
 	process_add(list, "cotdb-pacemaker", (pid_t)pacemaker.pid, pacemaker.restarts > 0);
 	process_add(list, "cotdb-floors", (pid_t)floors.pid, floors.restarts > 0);
 	process_add(list, "cotdb-watch", (pid_t)watch.pid, watch.restarts > 0);
+	process_add(list, "cotdb-forward", (pid_t)forward.pid, forward.restarts > 0);
 	store_each_process(e, worker_add, list);
 	process_add(list, "smbd", samba_find(s, "smbd"), false);
 	process_add(list, "winbindd", samba_find(s, "winbindd"), false);

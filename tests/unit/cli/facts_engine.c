@@ -15,6 +15,8 @@
 #include <tdb.h>
 #include <unistd.h>
 #include "daemon/engine/addresses/address_book.h"
+#include "daemon/engine/addresses/conn_share.h"
+#include "daemon/engine/addresses/connections.h"
 #include "daemon/engine/controls/control_handlers.h"
 #include "daemon/engine/controls/refusals.h"
 #include "daemon/engine/transport/transport.h"
@@ -114,6 +116,25 @@ static void address_trouble(struct engine *e)
 	book->own.has_given_up = book->list[0].serving.is_given_up = true;
 }
 
+/* Node 2 keeps a connection to the address */
+static void connection_keep(struct engine *e)
+{
+	static const uint8_t open[] = {
+		CONN_CHANGE_OPEN, 4, 192, 0, 2, 210, 192, 0, 2, 78, 1, 1, 1, 189
+	};
+	uint8_t hop[2 * ctdb_address_SIZE];
+	struct writer w = writer_of(hop, sizeof(hop));
+	struct ctdb_address ip;
+
+	(void)ctdb_address_parse(&ip, WORLD_ADDRESS, 0);
+	ctdb_address_encode(&w, &ip);
+	(void)ctdb_address_parse(&ip, "192.0.2.3", 0);
+	ctdb_address_encode(&w, &ip);
+	if (connections_take_hops(e, 2, slice_of(hop, w.len)) != 0 ||
+	    connections_received(e, 2, slice_of(open, sizeof(open))) != 0)
+		abort();
+}
+
 static void clients_trouble(struct engine *e)
 {
 	struct wait *lock = waits_get(e->clients->waits, WAIT_LOCK, LOCKING_ID, 0, 77, 1);
@@ -151,6 +172,7 @@ void facts_engine_serve(bool is_troubled, int ready_fd)
 		cluster_trouble(e->core);
 		storage_trouble(e->core);
 		address_trouble(e);
+		connection_keep(e);
 		clients_trouble(e);
 	}
 	watch_world_facts(&e->facts, is_troubled);

@@ -303,6 +303,33 @@ static void peer_leaves(struct core *c, struct world *w)
 	assert_false(core_node_is_active(c, pnn_of(1)));
 }
 
+static void test_one_file(void **state)
+{
+	struct world w;
+	struct core *c = node_with_peer(&w);
+	struct core_traverse t = { .db_id = db_of(c),
+				   .tag = TAG,
+				   .srvid = 7,
+				   .is_patient = true,
+				   .is_one_file = true,
+				   .node = pnn_of(2) };
+	struct packet p;
+
+	(void)state;
+	core_register(c, 1, 7);
+	assert_int_equal(core_traverse(c, 1, &t), -ESRCH);
+	t.node = pnn_of(1);
+	assert_int_equal(core_traverse(c, 1, &t), 0);
+	core_client_drained(c, 1);
+	assert_int_equal(w.reads, 0);
+	assert_true(peer_gets(c, PACKET_TRAVERSE_ASK, &p));
+	assert_int_equal(p.chain, 0);
+	assert_int_equal(p.traverse, TRAVERSE_ANY_OWNER);
+	peer_leaves(c, &w);
+	check_failed(c, &w, 0, "node1(1) has left");
+	core_free(c);
+}
+
 static void test_node_leaves(void **state)
 {
 	struct world w;
@@ -584,6 +611,7 @@ int main(void)
 		cmocka_unit_test(test_timeout),
 		cmocka_unit_test(test_slow_client_has_time),
 		cmocka_unit_test(test_client_gone),
+		cmocka_unit_test(test_one_file),
 		cmocka_unit_test(test_node_leaves),
 		cmocka_unit_test(test_node_leaves_when_done),
 		cmocka_unit_test(test_nodes_stay),

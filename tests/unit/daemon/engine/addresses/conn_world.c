@@ -12,6 +12,7 @@
 struct parcel {
 	struct parcel *next;
 	uint32_t from, to;
+	bool is_hops;
 	size_t len;
 	uint8_t data[];
 };
@@ -39,12 +40,11 @@ struct ctdb_connection client(const char *ip, uint16_t port)
 	return c;
 }
 
-static void world_send(void *world, uint32_t pnn, struct slice data)
+static void parcel_post(const struct node *n, uint32_t pnn, bool is_hops, struct slice data)
 {
-	struct node *n = world;
 	struct parcel **at;
 
-	assert_true(data.len > 0 && data.len <= CONN_MESSAGE_MAX);
+	assert_true((is_hops || data.len > 0) && data.len <= CONN_MESSAGE_MAX);
 	bytes_sent += data.len;
 	for (uint32_t i = 0; i < NODES; i++) {
 		if (i == n->pnn || !n->is_on || !node[i].is_on ||
@@ -52,12 +52,39 @@ static void world_send(void *world, uint32_t pnn, struct slice data)
 			continue;
 		struct parcel *p = malloc(sizeof(*p) + data.len);
 		assert_non_null(p);
-		*p = (struct parcel){ .from = n->pnn, .to = i, .len = data.len };
+		*p =
+		    (struct parcel){ .from = n->pnn, .to = i, .is_hops = is_hops, .len = data.len };
 		memcpy(p->data, data.p, data.len);
 		for (at = &sent; *at != NULL; at = &(*at)->next)
 			;
 		*at = p;
 	}
+}
+
+static void world_send(void *world, uint32_t pnn, struct slice data)
+{
+	parcel_post(world, pnn, false, data);
+}
+
+static void world_send_hops(void *world, uint32_t pnn, struct slice data)
+{
+	parcel_post(world, pnn, true, data);
+}
+
+static void world_changed(void *world, const struct conn *x)
+{
+	struct node *n = world;
+
+	if (x->client_port == ROUTED_PORT)
+		n->routed_to = conn_is_routed(x) ? x->from : CONN_NO_NODE;
+}
+
+static void world_superseded(void *world, uint64_t owner, const struct ctdb_address *ip)
+{
+	struct node *n = world;
+
+	(void)ip;
+	n->superseded = owner;
 }
 
 static bool world_is_service_address(void *world, const struct ctdb_address *ip)
@@ -78,7 +105,9 @@ static void world_tickle(void *world, const struct ctdb_address *ip, const char 
 	n->tickles++;
 }
 
-const struct conn_ops node_ops = { world_send, world_is_service_address, world_tickle };
+const struct conn_ops node_ops = { world_send,	  world_is_service_address,
+				   world_tickle,  world_send_hops,
+				   world_changed, world_superseded };
 
 static void flush(void)
 {
@@ -95,9 +124,9 @@ void arrive(void)
 	while ((p = sent) != NULL) {
 		sent = p->next;
 		if (node[p->to].is_on)
-			assert_int_equal(
-			    conns_received(node[p->to].conns, p->from, slice_of(p->data, p->len)),
-			    0);
+			assert_int_equal((p->is_hops ? conns_take_hops : conns_received)(
+					     node[p->to].conns, p->from, slice_of(p->data, p->len)),
+					 0);
 		free(p);
 		flush();
 	}
@@ -107,7 +136,7 @@ void node_on(uint32_t pnn)
 {
 	struct node *n = &node[pnn];
 
-	*n = (struct node){ .pnn = pnn, .is_on = true };
+	*n = (struct node){ .pnn = pnn, .is_on = true, .routed_to = CONN_NO_NODE };
 	n->conns = conns_new(pnn, 4711 + pnn, &node_ops, n);
 	assert_non_null(n->conns);
 	for (uint32_t i = 0; i < NODES; i++)

@@ -8,10 +8,11 @@
 
 #include "daemon/engine/addresses/conn_share.h"
 
-#define NODES 3U
-#define IP    "192.0.2.100"
-#define IP6   "2001:db8::100"
-#define FIXED "192.0.2.1"
+#define NODES	    3U
+#define IP	    "192.0.2.100"
+#define IP6	    "2001:db8::100"
+#define FIXED	    "192.0.2.1"
+#define ROUTED_PORT 1000
 
 struct node {
 	uint32_t pnn;
@@ -19,6 +20,8 @@ struct node {
 	struct conns *conns;
 	char tickled[64]; /* the address that its old clients are to be tickled for */
 	unsigned int tickles;
+	uint64_t superseded; /* the process that was last sent RELEASE_IP for that */
+	uint32_t routed_to;  /* where its kernel sends the packets of the client at ROUTED_PORT */
 };
 extern struct node node[NODES];
 extern const struct conn_ops node_ops;

@@ -1,0 +1,81 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * proof.c: whether a kept connection works, after its address has arrived on another node.
+ *
+ * It does if the client acknowledges something, since that takes a packet in each direction. For an idle connection the
+ * kernel sends keepalive probes meanwhile. Unlike a tickle ACK, they pass a firewall that checks sequence numbers.
+ */
+#include "config.h"
+#include "forward.h"
+
+#include <errno.h>
+#include "lib/monotonic.h"
+
+/* By then the new node has announced the address three times (tickle.c), so the client's packets go there */
+#define ANNOUNCED_MS 500U
+#define POLL_MS	     250
+
+static LIST_HEAD(, flow) proving;
+
+void proof_end(struct flow *f)
+{
+	if (f->proof.due_ms == 0)
+		return;
+	if (f->proof.is_probing)
+		(void)socket_keepalive(f, &f->proof.smbds, NULL);
+	f->proof.due_ms = 0;
+	f->proof.is_probing = false;
+	LIST_REMOVE(f, proof.link);
+}
+
+void proof_begin(struct flow *f)
+{
+	proof_end(f);
+	f->proof.due_ms = monotonic_ms() + ANNOUNCED_MS;
+	LIST_INSERT_HEAD(&proving, f, proof.link);
+}
+
+/* 1: it works; 0: that is not known yet; -errno */
+static int proof_step(struct flow *f, uint64_t now_ms)
+{
+	static const struct keepalive eager = { .is_on = 1, .idle_s = 1, .interval_s = 1 };
+	struct traffic now;
+	int rc;
+
+	if (!f->proof.is_probing && now_ms < f->proof.due_ms)
+		return 0;
+	if ((rc = socket_traffic(f, &now)) != 0)
+		return rc;
+	if (!f->proof.is_probing) {
+		f->proof.before = now;
+		f->proof.due_ms = monotonic_ms() + FORWARD_PROOF_MS - ANNOUNCED_MS;
+		rc = socket_keepalive(f, &eager, &f->proof.smbds);
+		f->proof.is_probing = rc == 0;
+		return rc;
+	}
+	if (now.pure_acks != f->proof.before.pure_acks ||
+	    now.bytes_acknowledged != f->proof.before.bytes_acknowledged)
+		return 1;
+	return now_ms < f->proof.due_ms ? 0 : -ETIMEDOUT;
+}
+
+int proof_tick(void)
+{
+	static uint64_t polled_ms;
+	uint64_t now_ms = monotonic_ms();
+
+	if (LIST_EMPTY(&proving))
+		return -1;
+	if (now_ms - polled_ms < POLL_MS)
+		return POLL_MS - (int)(now_ms - polled_ms);
+	polled_ms = now_ms;
+	LIST_EACH (f, &proving, proof.link) {
+		int rc = proof_step(f, now_ms);
+
+		if (rc < 0)
+			verdict_send(f, FORWARD_BROKEN);
+		if (rc != 0)
+			proof_end(f);
+	}
+	return POLL_MS;
+}
