@@ -13,6 +13,7 @@ bashcompletion_DATA = packaging/bash/cotdb
 zshcompletion_DATA = packaging/zsh/_cotdb
 dist_firewalldservice_DATA = packaging/firewalld/cotdb.xml
 dist_unit_DATA = packaging/systemd/cotdb-backup.service packaging/systemd/cotdb-backup.timer \
+	packaging/systemd/cotdb-balance.service packaging/systemd/cotdb-balance.timer \
 	packaging/systemd/cotdb-metrics.service packaging/systemd/cotdb-metrics.timer
 dist_ctdbservice_DATA = packaging/systemd/cotdb.conf
 dist_apparmor_DATA = packaging/apparmor/cotdb

@@ -15,6 +15,7 @@
 #include "lib/json_add.h"
 #include "lib/status/field.h"
 #include "tools/check/failover.h"
+#include "tools/check/keeping.h"
 #include "tools/check/survey.h"
 #include "tools/check/transition.h"
 #include "tools/common/progress.h"
@@ -39,6 +40,7 @@ struct operation {
 	uint64_t input_ms; /* when the command was typed, or its question answered */
 	/* The limits of a question and of a patch; 0: they follow from --timeout */
 	unsigned int answer_ms, patch_ms;
+	const struct hold *outer_hold; /* of this command, which may begin another meanwhile */
 };
 
 #define FOR_EACH_PRIMITIVE(p, c)                                                                   \
@@ -175,16 +177,24 @@ long cluster_state_epoch(const struct cluster_state *state);
 const struct cib_primitive *primitive_named(const struct cib *cib, const char *id);
 const struct cib_node *node_running(const struct cib *cib, const struct cib_primitive *p);
 bool runs_smbd(const struct cib *cib, const struct cib_node *n);
-/* What a move of an address resets; UINT64_MAX: not known */
+/* The connections of an address; UINT64_MAX: not known */
 struct connection_count {
-	uint64_t reported; /* by Samba, or by `ctdb addtickle` */
-	uint64_t other;	   /* to ports other than smbd's, a few seconds ago */
+	uint64_t reported;   /* by Samba, or by `ctdb addtickle` */
+	uint64_t other;	     /* to ports other than smbd's, a few seconds ago */
+	bool are_kept;	     /* a move leaves the reported ones on their nodes */
+	const char *why_not; /* NULL unless keep_connections is on; lent by the state */
 };
 struct connection_count connections_of(struct operation *o, const struct cib_primitive *p);
+static inline bool move_resets(struct connection_count count)
+{
+	return count.other != 0 || (count.reported != 0 && !count.are_kept);
+}
 /* Adds them to a step of a plan, as "connections" and "other_connections" */
 void connections_add(json *step, struct connection_count count);
-/* "2 connections, and 1 to other ports", for such a step; the caller's to free() */
-char *connections_text(json *step);
+/* "2 connections, and 1 to other ports"; the caller's to free() */
+char *connections_text(struct connection_count count);
+/* What a move does: "resets 2 connections", or "keeps ..."; the caller's to free() */
+char *move_text(struct connection_count count);
 /* Whether Pacemaker neither runs nor plans a start or stop of a service or an address on the node (NULL: on any) */
 bool is_idle(const struct cluster_state *state, const struct cib_node *node, struct verdict *v);
 
@@ -204,8 +214,9 @@ bool will_disturb(const struct cluster_state *state, const struct transition *f,
 /* ---- hold.c: location constraints that last no longer than the command ---- */
 
 struct hold {
-	char id[64];	      /* how the ids of its constraints begin */
-	char end[32];	      /* when they expire */
+	char id[64];  /* how the ids of its constraints begin */
+	char end[32]; /* when they expire */
+	time_t end_s;
 	char removal[160];    /* the command with which an admin removes them */
 	xmlNode *constraints; /* NULL: it has ended */
 	pid_t guard;	      /* 0: they are not in the cluster */
@@ -231,9 +242,9 @@ void hold_drop_last(struct hold *h);
 int hold_begin(struct operation *o, struct hold *h);
 /* Removes the first constraint from the cluster ahead of the others */
 int hold_lift_first(struct operation *o, const struct hold *h);
-/* Must always be called. Returns code, the result of the work in between, unless the constraints cannot be removed. */
+/* Must always be called, and for an outer hold last. The inner one takes its constraints along. Returns code, the result of the work in between, unless the constraints cannot be removed. */
 int hold_end(struct operation *o, struct hold *h, int code);
-/* Whether no other command has a constraint that has yet to expire */
-bool hold_is_free(const struct cib *cib, struct verdict *v);
+/* Whether no other command has a constraint that has yet to expire. own may be NULL. */
+bool hold_is_free(const struct cib *cib, const struct hold *own, struct verdict *v);
 
 #endif

@@ -163,46 +163,6 @@ int engine_require(const struct operation *o)
 	return code;
 }
 
-struct connection_count connections_of(struct operation *o, const struct cib_primitive *p)
-{
-	const struct picture *picture;
-
-	if (node_running(o->state.cib, p) == NULL)
-		return (struct connection_count){ 0, 0 };
-	picture = cluster_state_picture(o);
-	FOR_EACH_IN (address, field(picture->own, "addresses"))
-		if (is_same(field_text(address, "resource", NULL), p->id))
-			return (struct connection_count){
-				field_number(address, "connections", UINT64_MAX),
-				picture_other_connections(picture, address)
-			};
-	return (struct connection_count){ UINT64_MAX, UINT64_MAX };
-}
-
-static json *count_json(uint64_t n)
-{
-	return n != UINT64_MAX ? json_object_new_uint64(n) : NULL;
-}
-
-void connections_add(json *step, struct connection_count count)
-{
-	json_object_object_add(step, "connections", count_json(count.reported));
-	json_object_object_add(step, "other_connections", count_json(count.other));
-}
-
-char *connections_text(json *step)
-{
-	const char *number = field_text(step, "connections", NULL);
-	const char *plural = is_same(number, "1") ? "" : "s";
-
-	if (number == NULL)
-		return text_copy("each connection");
-	if (field_is(step, "other_connections", "0"))
-		return text_format("%s connection%s", number, plural);
-	return text_format("%s connection%s, and %s to other ports", number, plural,
-			   field_text(step, "other_connections", "an unknown number"));
-}
-
 /* ---- all of it ---- */
 
 void cluster_state_end(struct cluster_state *state)
@@ -240,7 +200,7 @@ static bool is_free(struct operation *o, const void *unused, struct verdict *v)
 {
 	const struct cib *cib = o->state.cib;
 
-	if (!hold_is_free(cib, v))
+	if (!hold_is_free(cib, o->outer_hold, v))
 		return false;
 	if (cib_cotdb(cib) == NULL)
 		return never(v, "cotdb is not a resource of Pacemaker");

@@ -125,11 +125,11 @@ static xmlNode *part_add(xmlNode *parent, const char *element, const char *suffi
 	return n;
 }
 
-void edit_meta(xmlNode *resource, const char *name, const char *value)
+static void pair_set(xmlNode *resource, const char *element, const char *name, const char *value)
 {
 	xmlNode *plain = NULL, *pair;
 
-	FOR_EACH_CHILD (set, resource, "meta_attributes") {
+	FOR_EACH_CHILD (set, resource, element) {
 		for (xmlNode *n = child_of(set, "nvpair"), *next; n != NULL; n = next) {
 			next = next_of(n->next, "nvpair");
 			if (attr_is(n, "name", name))
@@ -141,11 +141,21 @@ void edit_meta(xmlNode *resource, const char *name, const char *value)
 	if (value == NULL)
 		return;
 	if (plain == NULL)
-		plain = part_add(resource, "meta_attributes", "meta_attributes");
+		plain = part_add(resource, element, element);
 	pair = part_add(plain, "nvpair", name);
 	if (xmlSetProp(pair, BAD_CAST "name", BAD_CAST name) == NULL ||
 	    xmlSetProp(pair, BAD_CAST "value", BAD_CAST value) == NULL)
 		abort();
+}
+
+void edit_meta(xmlNode *resource, const char *name, const char *value)
+{
+	pair_set(resource, "meta_attributes", name, value);
+}
+
+void edit_param(xmlNode *resource, const char *name, const char *value)
+{
+	pair_set(resource, "instance_attributes", name, value);
 }
 
 static bool section_is_same(xmlDoc *a, xmlDoc *b, const char *name)

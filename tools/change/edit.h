@@ -23,6 +23,8 @@ bool edit_has_id(xmlDoc *doc, const char *id);
 void edit_delete(xmlNode *n);
 /* Sets a meta attribute in the resource's own sets; value NULL deletes it */
 void edit_meta(xmlNode *resource, const char *name, const char *value);
+/* The same for a parameter */
+void edit_param(xmlNode *resource, const char *name, const char *value);
 /* Whether resources and constraints are the same in both */
 bool edit_is_same(xmlDoc *a, xmlDoc *b);
 

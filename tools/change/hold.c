@@ -37,7 +37,10 @@ void hold_init(const struct operation *o, struct hold *h, unsigned int n_waits)
 	time_t end = time(NULL) + (time_t)(lifetime_ms / 1000);
 	struct tm tm;
 
+	if (o->outer_hold != NULL && o->outer_hold->end_s == end) /* the ids have to differ */
+		end++;
 	*h = (struct hold){ .constraints = xmlNewNode(NULL, BAD_CAST "constraints"),
+			    .end_s = end,
 			    .lifetime_ms = lifetime_ms };
 	if (h->constraints == NULL || gmtime_r(&end, &tm) == NULL)
 		abort();
@@ -144,12 +147,14 @@ static long long end_of(const xmlNode *location)
 	return 0;
 }
 
-bool hold_is_free(const struct cib *cib, struct verdict *v)
+bool hold_is_free(const struct cib *cib, const struct hold *own, struct verdict *v)
 {
 	const time_t now = time(NULL);
 
 	FOR_EACH_CHILD (location, edit_section(cib->doc, "constraints"), "rsc_location")
-		if (end_of(location) >= now)
+		if (end_of(location) >= now &&
+		    (own == NULL ||
+		     strncmp(attr_of(location, "id"), own->id, strlen(own->id)) != 0))
 			return never(
 			    v,
 			    "another cotdb command is at work, with the constraint %s; wait until "
@@ -158,7 +163,7 @@ bool hold_is_free(const struct cib *cib, struct verdict *v)
 	return true;
 }
 
-/* An XPath for this hold's constraints, and for those of the other holds in the CIB, which have expired; the caller's
+/* An XPath for this hold's constraints, and for those of the other holds in the CIB, which are its outer one or have expired; the caller's
  * to free() */
 static char *xpath_of(const struct operation *o, const struct hold *h)
 {
@@ -206,7 +211,7 @@ int hold_begin(struct operation *o, struct hold *h)
 	struct verdict v;
 	pid_t pid;
 
-	if (!hold_is_free(o->state.cib, &v))
+	if (!hold_is_free(o->state.cib, o->outer_hold, &v))
 		return tool_fail(o->t, TOOL_EXIT_FAILED, "%s", v.why);
 	(void)fflush(stdout);
 	if (pipe2(ends, O_CLOEXEC) != 0 || (pid = fork()) < 0)

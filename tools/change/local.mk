@@ -6,6 +6,7 @@ libchange_a_SOURCES = \
 	tools/change/address_trial.c \
 	tools/change/change.h \
 	tools/change/cluster_state.c \
+	tools/change/connections.c \
 	tools/change/edit.c tools/change/edit.h \
 	tools/change/hold.c \
 	tools/change/pacemaker.c \

@@ -12,6 +12,7 @@
 #include "tools/common/help.h"
 #include "failover.h"
 #include "findings.h"
+#include "keeping.h"
 #include "daemon/cib/cib_corosync.h"
 #include "daemon/cib/cib_fetch.h"
 #include "tools/common/json_print.h"
@@ -103,6 +104,7 @@ int check_configuration(const struct cib *cib, struct cib_corosync *corosync, co
 	if (corosync->is_known)
 		cib_corosync_addresses(corosync);
 	cib_check(cib, corosync, NULL, f);
+	check_keeping(cib, f);
 	if (is_live)
 		check_systemd(cib, CHECK_SYSTEMD, corosync->own_nodeid, f);
 	return cib_schema_check(cib, schema, f);

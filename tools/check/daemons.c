@@ -8,6 +8,7 @@
 #include "lib/cotdb.h"
 #include "lib/protocol.h"
 #include "lib/status/ask.h"
+#include "keeping.h"
 #include "smbd.h"
 
 #define ASK_MS 5000
@@ -59,6 +60,7 @@ struct json_object *check_daemons(const struct cib *cib, struct cib_findings *f)
 	cotdb_close(h);
 	FOR_EACH_IN (status, statuses)
 		secondaries_check(status, f);
+	check_forwarding(cib, statuses, f);
 	check_in_force(cib, statuses, f);
 	check_databases_agree(statuses, f);
 	return statuses;

@@ -27,6 +27,7 @@ libcheck_a_SOURCES = \
 	tools/check/findings.c tools/check/findings.h \
 	tools/check/fix_layout.c tools/check/fix_layout.h \
 	tools/check/handles.c \
+	tools/check/keeping.c tools/check/keeping.h \
 	tools/check/lock_exposure.c \
 	tools/check/multichannel.c \
 	tools/check/options.c \

@@ -4,6 +4,7 @@
 #include "smbd.h"
 
 #include <stdlib.h>
+#include "keeping.h"
 #include "tools/smb_conf/load.h"
 
 static bool has_service_addresses(const struct cib *cib, struct cib_findings *f)
@@ -31,7 +32,10 @@ bool multichannel_is_chosen(const char *log)
 void check_multichannel(const struct cib *cib, const struct smb_conf *conf, const char *log,
 			uint32_t nodeid, struct cib_findings *f)
 {
-	if (smb_conf_bool(conf, 0, MULTICHANNEL, true) && !multichannel_is_chosen(log) &&
-	    has_service_addresses(cib, f))
+	if (!smb_conf_bool(conf, 0, MULTICHANNEL, true) || !has_service_addresses(cib, f))
+		return;
+	if (!multichannel_is_chosen(log))
 		cib_findings_add(f, CIB_RULE_MULTICHANNEL, nodeid, "'" MULTICHANNEL "' is not set");
+	keeping_remark(cib, nodeid,
+		       "with multichannel, a client's new connection ends its kept one", f);
 }

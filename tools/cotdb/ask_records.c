@@ -10,19 +10,24 @@
 
 #define FLAGS_AT 16U /* in a record's header */
 
-static int traverse_start(struct cotdb *h, uint32_t db_id)
+static int traverse_start(struct cotdb *h, uint32_t db_id, uint32_t pnn)
 {
 	struct ctdb_traverse_start start = { .db_id = db_id,
 					     .srvid = CTDB_SRVID_TOOL | (uint64_t)getpid() };
-	uint8_t data[ctdb_traverse_start_SIZE];
+	struct ctdb_traverse_all file = { .db_id = db_id, .pnn = pnn, .srvid = start.srvid };
+	uint8_t data[ctdb_traverse_all_SIZE];
 	struct writer w = writer_of(data, sizeof(data));
-	struct cotdb_control c = { .pnn = COTDB_CURRENT_NODE,
-				   .opcode = CTDB_CONTROL_TRAVERSE_START,
-				   .data = data,
-				   .len_bytes = sizeof(data) };
+	struct cotdb_control c = { .pnn = COTDB_CURRENT_NODE, .data = data };
 	struct cotdb_reply reply;
 
-	ctdb_traverse_start_encode(&w, &start);
+	if (pnn == ASK_ALL_NODES) {
+		c.opcode = CTDB_CONTROL_TRAVERSE_START;
+		ctdb_traverse_start_encode(&w, &start);
+	} else {
+		c.opcode = COTDB_CONTROL_TRAVERSE_FILE;
+		ctdb_traverse_all_encode(&w, &file);
+	}
+	c.len_bytes = w.len;
 	if (cotdb_register(h, start.srvid) != 0 || cotdb_control(h, &c, &reply) != 0 ||
 	    reply.status != 0)
 		return -EREMOTEIO;
@@ -55,13 +60,13 @@ static int traverse_read(struct cotdb *h, uint64_t deadline_ms, record_visit *vi
 }
 
 /* Closing the connection ends an unfinished traverse. */
-int ask_records(const char *socket, uint32_t db_id, uint64_t deadline_ms, record_visit *visit,
-		void *arg)
+int ask_records(const char *socket, uint32_t db_id, uint32_t pnn, uint64_t deadline_ms,
+		record_visit *visit, void *arg)
 {
 	struct cotdb *h = NULL;
 	int rc = cotdb_connect(&h, socket, (int)ms_since(deadline_ms, monotonic_ms()));
 
-	if (rc == 0 && (rc = traverse_start(h, db_id)) == 0)
+	if (rc == 0 && (rc = traverse_start(h, db_id, pnn)) == 0)
 		rc = traverse_read(h, deadline_ms, visit, arg);
 	cotdb_close(h);
 	return rc;

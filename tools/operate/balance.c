@@ -5,12 +5,9 @@
 #include "config.h"
 #include "spread.h"
 
-#include <stdlib.h>
 #include "lib/monotonic.h"
 
 #define NEWCOMER_MS 15000U /* after the start of its smbd, a node needs some 5 s until it serves */
-
-/* ---- the plan ---- */
 
 /* A goal: no node that runs smbd is about to serve, or it is too late to wait for one */
 static bool servers_are_known(struct operation *o, const void *end_ms, struct verdict *v)
@@ -38,8 +35,7 @@ static int servers_await(struct operation *o)
 	return code != 0 ? code : cluster_state_await_idle(o);
 }
 
-/* Whether the node may give and take addresses. If not, this prints why. */
-static bool server_check(struct operation *o, const struct cib_node *n)
+bool server_check(struct operation *o, const struct cib_node *n)
 {
 	struct verdict v = { .why = "it is in maintenance" };
 
@@ -49,110 +45,45 @@ static bool server_check(struct operation *o, const struct cib_node *n)
 	return false;
 }
 
-/* Names what moves with the address, also as the move's "also_moves" */
-static void companions_print(const struct spread *s, const struct cib_primitive *address,
-			     json *move)
-{
-	json *others = add_list(move, "also_moves");
-	char *names;
-
-	FOR_EACH_PRIMITIVE (p, s->cib)
-		if (is_companion(s, p, address) && !p->is_stopped)
-			json_object_array_add(others, json_object_new_string(p->id));
-	names = list_text(others);
-	if (names[0] != '\0')
-		say(s->o, "This also moves %s.", names);
-	free(names);
-}
-
-static void plan_print(const struct spread *s, json *moves)
-{
-	json *addresses = json_object_new_array();
-
-	FOR_EACH_PRIMITIVE (p, s->cib) {
-		const struct unit *u =
-		    is_service_address(&s->o->state, p) ? unit_moving(s, p) : NULL;
-		json *move;
-		char *text;
-
-		if (u == NULL)
-			continue;
-		json_object_array_add(moves, move = json_object_new_object());
-		add_text(move, "address", address_of(p));
-		add_text(move, "resource", p->id);
-		add_text(move, "from", s->cib->nodes[u->from].name);
-		add_text(move, "to", s->cib->nodes[u->to].name);
-		connections_add(move, connections_of(s->o, p));
-		text = connections_text(move);
-		say(s->o, "Move %s from %s to %s, which resets %s.", address_of(p),
-		    field_text(move, "from", "?"), field_text(move, "to", "?"), text);
-		free(text);
-		companions_print(s, p, move);
-		json_object_array_add(addresses, json_object_new_string(address_of(p)));
-	}
-	if (json_object_array_length(addresses) > 0)
-		clients_report(s->o, NULL, addresses);
-	json_object_put(addresses);
-}
-
-/* ---- the moves ---- */
-
-static bool have_moved(struct operation *o, const void *unused, struct verdict *v)
-{
-	if (!is_settled(o, unused, v))
-		return false;
-	FOR_EACH_IN (move, field(o->report, "moves")) {
-		const struct cib *cib = o->state.cib;
-		const struct cib_primitive *p =
-		    primitive_named(cib, field_text(move, "resource", ""));
-		const struct cib_node *n = p != NULL ? node_running(cib, p) : NULL;
-
-		if (n == NULL || !is_same(n->name, field_text(move, "to", NULL)))
-			return never(v, "%s is not on %s; see crm_mon -1rf",
-				     field_text(move, "address", "?"), field_text(move, "to", "?"));
-	}
-	return true;
-}
-
-static int moves_prepare(const struct spread *s, struct hold *h)
-{
-	char why[WHY_SIZE];
-	struct transition f;
-	int code = 0;
-
-	spread_hold(s, h);
-	if (!hold_forecast(s->o, h, &f, why))
-		code = tool_fail(s->o->t, TOOL_EXIT_FAILED, "%s", why);
-	FOR_EACH_PRIMITIVE (p, s->cib)
-		if (code == 0 && spread_deviates(s, &f, p, false))
-			code = tool_fail(
-			    s->o->t, TOOL_EXIT_FAILED,
-			    "no address was moved: Pacemaker would not keep %s where the plan "
-			    "has it; check the constraints of that resource",
-			    p->id);
-	transition_end(&f);
-	return code;
-}
-
 /* The spread borrows from the cluster's state, so it is invalid after a wait */
-static int moves_run(struct operation *o, const struct spread *s)
+static int moves_run(struct operation *o, const struct spread *s, json *moves)
 {
 	static const char failure[] = "the addresses are not balanced";
 	struct hold h;
 	int code;
 
 	hold_init(o, &h, 1);
-	code = moves_prepare(s, &h);
-	if (code == 0 && (code = hold_begin(o, &h)) == 0)
-		code = await(o, have_moved, NULL, failure);
-	code = hold_end(o, &h, code);
-	return code != 0 ? code : await(o, have_moved, NULL, failure);
+	code = hold_end(o, &h, spread_run(s, &h, moves, failure));
+	return code != 0 ? code : await(o, have_moved, moves, failure);
+}
+
+static int balance(struct operation *o, json *moves, bool spares_clients, bool asks)
+{
+	struct spread s;
+	int code;
+
+	spread_read(o, &s, server_check);
+	if (spares_clients)
+		spread_spare(&s);
+	code = spread_plan(&s);
+	if (code == 0) {
+		spread_print(&s, moves);
+		add_bool(o->report, "is_even", spread_is_even(&s));
+	}
+	if (list_at(moves, 0) != NULL && !is_dry_run(o) && (!asks || (code = confirm(o)) == 0))
+		code = moves_run(o, &s, moves);
+	spread_end(&s);
+	return code;
+}
+
+int addresses_balance_gently(struct operation *o, json *moves)
+{
+	return balance(o, moves, true, false);
 }
 
 int addresses_balance(struct operation *o)
 {
 	json *moves = add_list(o->report, "moves");
-	struct spread s;
 	bool has_moves;
 	int code;
 
@@ -162,21 +93,14 @@ int addresses_balance(struct operation *o)
 	if (cib_hands_off(o->state.cib, NULL, NULL) != CIB_MANAGED)
 		return tool_fail(o->t, TOOL_EXIT_FAILED,
 				 "Pacemaker moves nothing in maintenance-mode; end that first");
-	spread_read(o, &s, server_check);
-	code = spread_plan(&s);
-	if (code == 0) {
-		plan_print(&s, moves);
-		add_bool(o->report, "is_even", spread_is_even(&s));
-	}
+	code = balance(o, moves, is_gentle(o), true);
 	has_moves = json_object_array_length(moves) > 0;
-	if (has_moves && !is_dry_run(o) && (code = confirm(o)) == 0)
-		code = moves_run(o, &s);
-	spread_end(&s);
 	if (code == 0 && !field_bool(o->report, "is_even", false))
 		say(o,
 		    "The addresses stay uneven: Pacemaker's constraints and scores allow no%s "
-		    "move.",
-		    has_moves ? " further" : "");
+		    "move%s.",
+		    has_moves ? " further" : "",
+		    is_gentle(o) ? " that resets nobody and restarts no other resource" : "");
 	else if (code == 0 && !(has_moves && is_dry_run(o)))
 		say(o, "The addresses are balanced.");
 	return code;

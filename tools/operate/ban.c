@@ -2,7 +2,7 @@
 /*
  * ban.c: a hold for `cotdb verify --failover`, whose side is Ban in tools/verify/pacemaker.py.
  *
- *   cotdb-operate --ban plan|hold RESOURCE NODE TIMEOUT_MS SOCKET
+ *   cotdb-operate --ban plan|hold RESOURCE 'NODE...' TIMEOUT_MS SOCKET
  *
  * It answers with a line of JSON, which has the "error" or null. A plan has the resources that the ban "stops" and
  * "starts", each with its node, and the affected "clients", also as "lines" of text. A hold is in the cluster from that
@@ -35,7 +35,7 @@ static int plan_report(struct operation *o, const struct hold *h)
 {
 	struct transition f = { NULL, NULL };
 	struct verdict v;
-	bool is_made = hold_is_free(o->state.cib, &v) && hold_forecast(o, h, &f, v.why);
+	bool is_made = hold_is_free(o->state.cib, NULL, &v) && hold_forecast(o, h, &f, v.why);
 
 	json_object_object_add(o->report, "stops", json_object_new_object());
 	json_object_object_add(o->report, "starts", json_object_new_object());
@@ -50,14 +50,16 @@ static int plan_report(struct operation *o, const struct hold *h)
 	return is_made ? 0 : tool_fail(o->t, TOOL_EXIT_FAILED, "%s", v.why);
 }
 
-int ban_serve(struct operation *o, const char *mode, const char *resource, const char *node)
+int ban_serve(struct operation *o, const char *mode, const char *resource, char *nodes)
 {
-	char why[WHY_SIZE];
+	char why[WHY_SIZE], *rest = NULL;
 	struct hold h;
 	int code;
 
 	hold_init(o, &h, WAITS);
-	hold_add(&h, resource, node, "-INFINITY");
+	for (char *node = strtok_r(nodes, " ", &rest); node != NULL;
+	     node = strtok_r(NULL, " ", &rest))
+		hold_add(&h, resource, node, "-INFINITY");
 	if (!cluster_state_read(o, why))
 		code = tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
 	else

@@ -18,7 +18,6 @@
 #include "lib/text.h"
 #include "tools/common/service_address.h"
 #include "tools/cotdb/ask.h"
-#include "tools/cotdb/ask_records.h"
 #include "tools/cotdb/top/top.h"
 
 #define CLIENTS_MAX 100000U
@@ -60,21 +59,11 @@ static struct smb_client *client_of(struct census *c, const struct samba_process
 
 /* ---- the records ---- */
 
-/* Samba 4.25 adds this record to a database with persistent records (source3/lib/dbwrap/dbwrap_ctdb.c). */
-static bool is_marker(struct slice key)
-{
-	static const char marker[] = "DBWRAP_PERSISTENT_MIGRATION_MARKER";
-
-	return slice_equal(key, slice_of(marker, sizeof(marker)));
-}
-
 static int ranges_count(void *census, struct slice key, uint32_t flags, struct slice data)
 {
 	struct samba_entries ranges;
 	struct samba_range range;
 
-	if (is_marker(key))
-		return 0;
 	if (key.len != SAMBA_FILE_ID_BYTES || samba_ranges_parse(flags, data, &ranges) != 0)
 		return -EBADMSG;
 	while (samba_range_next(&ranges, &range)) {
@@ -113,6 +102,14 @@ static bool locks_are_on(const struct smb_locks *locks, struct slice key)
 	return locks->n > 0 && slice_equal(key, slice_of(locks->file_id, SAMBA_FILE_ID_BYTES));
 }
 
+char *file_text(const struct samba_file *file)
+{
+	char *text = text_format("%.*s/%.*s", NAME_BYTES, file->directory, NAME_BYTES, file->path);
+
+	text_end(text);
+	return text;
+}
+
 static void file_note(struct smb_locks *locks, struct slice data, uint32_t uid)
 {
 	struct samba_file file;
@@ -120,8 +117,7 @@ static void file_note(struct smb_locks *locks, struct slice data, uint32_t uid)
 	if (locks->file != NULL || samba_file_parse(data, &file) != 0)
 		return;
 	locks->uid = uid;
-	locks->file = text_format("%.*s/%.*s", NAME_BYTES, file.directory, NAME_BYTES, file.path);
-	text_end(locks->file);
+	locks->file = file_text(&file);
 }
 
 static int opens_count(void *census, struct slice key, uint32_t flags, struct slice data)
@@ -131,8 +127,6 @@ static int opens_count(void *census, struct slice key, uint32_t flags, struct sl
 	struct samba_lock lock;
 	bool is_cacheable;
 
-	if (is_marker(key))
-		return 0;
 	if (samba_lock_parse(flags, data, &lock) != 0 || samba_opens_parse(lock.data, &opens) != 0)
 		return -EBADMSG;
 	is_cacheable = has_one_cacher(opens);
@@ -190,6 +184,34 @@ static const char *error_text(int error)
 				     : "a node does not answer";
 }
 
+struct visitor {
+	record_visit *visit;
+	void *arg;
+};
+
+/* Samba 4.25 adds this record to a database with persistent records (source3/lib/dbwrap/dbwrap_ctdb.c). */
+static int marker_skip(void *visitor, struct slice key, uint32_t flags, struct slice data)
+{
+	static const char marker[] = "DBWRAP_PERSISTENT_MIGRATION_MARKER";
+	const struct visitor *v = visitor;
+
+	return slice_equal(key, slice_of(marker, sizeof(marker)))
+		   ? 0
+		   : v->visit(v->arg, key, flags, data);
+}
+
+bool database_read(const struct tool *t, json *status, const char *name, uint32_t pnn,
+		   record_visit *visit, void *arg, struct verdict *why)
+{
+	const char *id = field_text(database_find(status, "name", name), "db_id", NULL);
+	int rc = id == NULL
+		     ? -ENOENT
+		     : ask_records(t->client_socket, (uint32_t)strtoul(id, NULL, 16), pnn,
+				   t->deadline_ms, marker_skip, &(struct visitor){ visit, arg });
+
+	return rc == 0 || never(why, "cannot read %s: %s", name, error_text(rc));
+}
+
 /* Each database adds to what the previous ones have shown. Sessions come last, so that no new client lacks its own. */
 static bool databases_read(const struct tool *t, struct census *c, struct verdict *why)
 {
@@ -200,16 +222,10 @@ static bool databases_read(const struct tool *t, struct census *c, struct verdic
 			  { "locking.tdb", opens_count },
 			  { "smbXsrv_session_global.tdb", channels_note } };
 
-	for (size_t i = 0; i < sizeof(databases) / sizeof(databases[0]); i++) {
-		const char *id =
-		    field_text(database_find(c->status, "name", databases[i].name), "db_id", NULL);
-		int rc = id == NULL ? -ENOENT
-				    : ask_records(t->client_socket, (uint32_t)strtoul(id, NULL, 16),
-						  t->deadline_ms, databases[i].visit, c);
-
-		if (rc != 0)
-			return never(why, "cannot read %s: %s", databases[i].name, error_text(rc));
-	}
+	for (size_t i = 0; i < sizeof(databases) / sizeof(databases[0]); i++)
+		if (!database_read(t, c->status, databases[i].name, ASK_ALL_NODES,
+				   databases[i].visit, c, why))
+			return false;
 	return true;
 }
 

@@ -5,6 +5,7 @@
 
 #include "lib/samba_open.h"
 #include "operate.h"
+#include "tools/cotdb/ask_records.h"
 
 /* A client's byte-range locks on one kind of handle */
 struct smb_locks {
@@ -33,6 +34,11 @@ struct census {
 /* False: why says what is unknown. The caller ends *c with census_end(), also after a failure. */
 bool census_take(const struct operation *o, struct census *c, struct verdict *why);
 void census_end(struct census *c);
+/* ask_records() for a database of Samba's, until t's deadline. status: of this node's engine */
+bool database_read(const struct tool *t, json *status, const char *name, uint32_t pnn,
+		   record_visit *visit, void *arg, struct verdict *why);
+/* The share's directory and the path below it, shortened for printing; the caller's to free() */
+char *file_text(const struct samba_file *file);
 /* NULL: Pacemaker has no such node */
 const char *smb_client_node(const struct operation *o, const struct smb_client *client);
 /* Whether the channel goes to this address, in any spelling */

@@ -36,7 +36,7 @@ static int users_print(const void *list)
 	return puts(json_object_to_json_string(names)) < 0;
 }
 
-static void users_add(json *list)
+void users_add(json *list)
 {
 	struct run r = run_function(users_print, list, USERS_MS);
 	json *names = r.output != NULL ? json_tokener_parse(r.output) : NULL;
@@ -206,7 +206,8 @@ void clients_report_forecast(struct operation *o, const struct transition *f)
 	json *nodes = json_object_new_array(), *addresses = json_object_new_array();
 
 	FOR_EACH_PRIMITIVE (p, o->state.cib) {
-		if (cib_is_address(p) && will_stop(&o->state, f, p))
+		if (cib_is_address(p) && will_stop(&o->state, f, p) &&
+		    !connections_of(o, p).are_kept)
 			list_add_text(addresses, "%s", address_of(p));
 		FOR_EACH_MEMBER_NODE (n, o->state.cib) {
 			if (cib_is_smbd(p) && transition_has(f, "stop", p->id, n->name))

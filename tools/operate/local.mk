@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# cotdb addresses add, remove and balance; cotdb rolling-restart; cotdb wait-serving
+# cotdb addresses add, remove, balance and empty; cotdb rolling-restart; cotdb wait-serving
 pkglibexec_PROGRAMS += cotdb-operate
 cotdb_operate_SOURCES = \
 	tools/operate/add.c \
@@ -7,15 +7,19 @@ cotdb_operate_SOURCES = \
 	tools/operate/ban.c \
 	tools/operate/census.c tools/operate/census.h \
 	tools/operate/clients.c \
+	tools/operate/disconnect.c \
 	tools/operate/dns_name.c \
+	tools/operate/empty.c \
 	tools/operate/gate.c \
 	tools/operate/main.c \
+	tools/operate/node_clients.c tools/operate/node_clients.h \
 	tools/operate/operate.h \
 	tools/operate/remove.c \
 	tools/operate/restart.c \
 	tools/operate/restart_faults.c \
 	tools/operate/restart_moves.c \
 	tools/operate/spread.c tools/operate/spread.h \
+	tools/operate/spread_run.c \
 	tools/operate/together.c \
 	tools/operate/update.c \
 	tools/operate/update_obstacles.c

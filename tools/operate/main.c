@@ -101,29 +101,44 @@ static bool are_deleted(const struct operation *o)
 	       primitive_named(o->state.cib, field_text(step, "resource", "")) == NULL;
 }
 
+/* addresses balance and addresses empty */
+static int addresses_move(struct operation *o, bool is_empty)
+{
+	struct tool *t = o->t;
+	const int most = is_empty ? 2 : 1;
+	int code = tool_allow_only(t, ~TOOL_SET(interface), "without add");
+
+	if (t->operands.n > most)
+		return tool_fail(t, TOOL_EXIT_USAGE, "addresses %s: unexpected argument '%s'",
+				 t->operands.word[0], t->operands.word[most]);
+	if (code != 0 || is_empty)
+		return code != 0 ? code : addresses_empty(o);
+	code = tool_allow_only(t, ~TOOL_SET(grace), "without empty");
+	return code != 0 ? code : addresses_balance(o);
+}
+
 static int addresses_change(struct operation *o)
 {
 	struct tool *t = o->t;
 	const char *action = t->operands.n > 0 ? t->operands.word[0] : "";
-	uint64_t allowed = TOOL_SET(yes) | TOOL_SET(dry_run);
-	bool is_add = is_same(action, "add"), is_balance = is_same(action, "balance");
+	bool is_add = is_same(action, "add");
 	int code;
 
-	if (!is_add && !is_balance && !is_same(action, "remove"))
-		return tool_fail(t, TOOL_EXIT_USAGE,
-				 "addresses: unexpected argument '%s'; use add, remove or balance",
-				 action);
-	if (is_balance && t->operands.n > 1)
-		return tool_fail(t, TOOL_EXIT_USAGE, "addresses balance: unexpected argument '%s'",
-				 t->operands.word[1]);
-	if (!is_balance && t->operands.n == 1)
+	if (is_same(action, "balance") || is_same(action, "empty"))
+		return addresses_move(o, is_same(action, "empty"));
+	if (!is_add && !is_same(action, "remove"))
+		return tool_fail(
+		    t, TOOL_EXIT_USAGE,
+		    "addresses: unexpected argument '%s'; use add, remove, balance or empty",
+		    action);
+	if (t->operands.n == 1)
 		return tool_fail(t, TOOL_EXIT_USAGE,
 				 "addresses %s: missing argument ADDRESS; see cotdb help addresses",
 				 action);
-	if (!is_add && (code = tool_allow_only(t, allowed, "without add")) != 0)
+	if ((code = tool_allow_only(t, ~(TOOL_SET(gentle) | TOOL_SET(grace)),
+				    "with add or remove")) != 0 ||
+	    (!is_add && (code = tool_allow_only(t, ~TOOL_SET(interface), "without add")) != 0))
 		return code;
-	if (is_balance)
-		return addresses_balance(o);
 	code = is_add ? addresses_add(o) : addresses_remove(o);
 	if (code == 0 || (!is_add && are_deleted(o)))
 		dns_follow(o, is_add);
@@ -132,6 +147,13 @@ static int addresses_change(struct operation *o)
 
 static int command_run(struct operation *o)
 {
+	unsigned int unused;
+
+	if (!grace_read(o->t, &unused))
+		return tool_fail(o->t, TOOL_EXIT_USAGE,
+				 "--grace needs a time such as 30s or 10min, up to a day");
+	if (is_gentle(o) && allows_outage(o))
+		return tool_allow_only(o->t, ~TOOL_SET(allow_outage), "with --gentle");
 	if (o->t->command == TOOL_COMMAND_wait_serving)
 		return wait_serving(o);
 	if (!is_dry_run(o) && getenv("CIB_shadow") != NULL)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * operate.h: cotdb-operate, the program behind `cotdb addresses add|remove|balance`, `cotdb rolling-restart` and
+ * operate.h: cotdb-operate, the program behind `cotdb addresses add|remove|balance|empty`, `cotdb rolling-restart` and
  * `cotdb wait-serving`.
  */
 #ifndef COTDB_OPERATE_H
@@ -24,6 +24,39 @@ void clients_report(struct operation *o, json *nodes, json *addresses);
 void clients_report_forecast(struct operation *o, const struct transition *f);
 /* The printed lines for the report's "clients"; the caller's to put */
 json *clients_describe(json *clients);
+
+/* Sets the "user" of each element of the list from its "uid" */
+void users_add(json *list);
+
+/* ---- disconnect.c: the clients of a node whose addresses have left ---- */
+
+static inline bool is_gentle(const struct operation *o)
+{
+	return o->t->option[TOOL_OPTION_gentle] != NULL;
+}
+/* --grace; false: it is no time */
+bool grace_read(const struct tool *t, unsigned int *ms);
+/* How many waits of --timeout a hold has to outlast for clients_disconnect() */
+unsigned int grace_waits(const struct operation *o);
+/* Prints what clients_disconnect() will do */
+void disconnect_announce(const struct operation *o);
+/* Ends each connection that the node keeps when that loses nothing, and the rest after --grace. Sets the step's "emptied".
+ * Borrows nothing from o->state. */
+int clients_disconnect(struct operation *o, const struct cib_node *n, json *step);
+
+/* ---- empty.c ---- */
+
+/* Whether its clients are waited for, once its addresses have left */
+bool node_is_emptied(struct operation *o, const struct cib_node *n);
+/* With --gentle, fails if a move of the node's addresses would reset a connection */
+int moves_check_gentle(struct operation *o, const struct cib_node *n);
+
+/* ---- balance.c ---- */
+
+/* Whether the node may give and take addresses. If not, this prints why. */
+bool server_check(struct operation *o, const struct cib_node *n);
+/* Makes those moves towards an even spread that reset nobody, and adds them to the list. It does not ask. */
+int addresses_balance_gently(struct operation *o, json *moves);
 
 /* ---- restart_faults.c ---- */
 
@@ -77,8 +110,11 @@ int together_begin(struct operation *o, json *plan);
 
 /* Prints how often the addresses will move, and whom the plan will hurt. */
 void moves_announce(struct operation *o);
-/* Adds to the ban of a node the constraints that say where its addresses go. */
-int moves_steer(struct operation *o, const struct cib_node *n, struct hold *h);
+/* Adds to h, which may be the ban of the node itself, the constraints that say where its addresses go. */
+int moves_steer(struct operation *o, const struct cib_node *n, const struct hold *ban,
+		struct hold *h);
+/* Whether the nodes are emptied before they restart */
+bool restart_empties(const struct operation *o);
 /* Updates the report's "addresses" from o->state, and adds what has changed to its "moves". */
 void moves_note(struct operation *o);
 /* Waits for Pacemaker, and prints where the addresses have ended up. */
@@ -91,12 +127,13 @@ int others_report(struct operation *o, const struct transition *f, json *steps);
 
 /* ---- the commands ---- */
 
-int ban_serve(struct operation *o, const char *mode, const char *resource, const char *node);
+int ban_serve(struct operation *o, const char *mode, const char *resource, char *nodes);
 int wait_serving(struct operation *o);
 int rolling_restart(struct operation *o);
 int addresses_add(struct operation *o);
 int addresses_remove(struct operation *o);
 int addresses_balance(struct operation *o);
+int addresses_empty(struct operation *o);
 
 /* ---- dns_name.c ---- */
 

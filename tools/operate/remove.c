@@ -63,7 +63,7 @@ static int step_add(struct operation *o, const struct cib_primitive *p, json *st
 	add_text(step, "resource", p->id);
 	add_text(step, "node", n != NULL ? n->name : NULL);
 	connections_add(step, connections_of(o, p));
-	text = connections_text(step);
+	text = connections_text(connections_of(o, p));
 	say(o, "Remove %s (%s), which ends %s.", address_of(p), p->id, text);
 	free(text);
 	return 0;

@@ -10,6 +10,9 @@
  * Other services' resources may leave too, because they depend on cotdb, or only because of a score. Those that can stay
  * are pinned until the node is back. The plan names the rest, and a node is not restarted if more has come since.
  *
+ * With keep_connections, a hold of its own first moves the node's addresses, and its clients are waited for (disconnect.c).
+ * That can take minutes, so the gate is passed again afterwards.
+ *
  * The report's "nodes" is the plan. A new Samba may need all nodes to restart together before that (update.c).
  */
 #include "config.h"
@@ -52,7 +55,7 @@ bool all_serve(struct operation *o, const void *unused, struct verdict *v)
 	const struct cib *cib = o->state.cib;
 	struct verdict one = { .why = "" };
 
-	if (!hold_is_free(cib, v) || !are_managed(cib, v))
+	if (!hold_is_free(cib, o->outer_hold, v) || !are_managed(cib, v))
 		return false;
 	FOR_EACH_MEMBER_NODE (n, cib) {
 		if (node_skip_reason(o, n) != NULL || node_passes(o, n, &one))
@@ -217,6 +220,12 @@ static int others_judge(struct operation *o, struct hold *h, json *step, bool is
 	return code;
 }
 
+static void ban_init(const struct operation *o, const struct cib_node *n, struct hold *h)
+{
+	hold_init(o, h, 2); /* what it keeps in place stays until the node serves again */
+	hold_add(h, outermost(cib_cotdb(o->state.cib)), n->name, "-INFINITY");
+}
+
 /* Fills in the ban, the addresses' new nodes and the pins, and notes in the step what they would do. */
 static int ban_prepare(struct operation *o, const struct cib_node *n, struct hold *h, json *step,
 		       bool is_accepted)
@@ -225,9 +234,8 @@ static int ban_prepare(struct operation *o, const struct cib_node *n, struct hol
 	char why[WHY_SIZE];
 	int code;
 
-	hold_init(o, h, 2); /* what it keeps in place stays until the node serves again */
-	hold_add(h, outermost(cib_cotdb(o->state.cib)), n->name, "-INFINITY");
-	if ((is_accepted && (code = moves_steer(o, n, h)) != 0) ||
+	ban_init(o, n, h);
+	if ((is_accepted && (code = moves_steer(o, n, h, h)) != 0) ||
 	    (code = others_judge(o, h, step, is_accepted)) != 0)
 		return code;
 	code = hold_forecast(o, h, &f, why) ? effect_judge(o, &f, n, step)
@@ -262,6 +270,7 @@ static int step_plan(struct operation *o, const struct cib_node *n, json *steps)
 	const char *excuse = node_skip_reason(o, n);
 	json *step = json_object_new_object(), *addresses;
 	struct hold h;
+	int code = 0;
 
 	json_object_array_add(steps, step);
 	add_text(step, "name", n->name);
@@ -272,7 +281,9 @@ static int step_plan(struct operation *o, const struct cib_node *n, json *steps)
 	FOR_EACH_PRIMITIVE (p, o->state.cib)
 		if (is_service_address(&o->state, p) && cib_history(n, p).is_started)
 			json_object_array_add(addresses, json_object_new_string(address_of(p)));
-	return excuse != NULL ? 0 : hold_end(o, &h, ban_prepare(o, n, &h, step, false));
+	if (excuse != NULL || (code = moves_check_gentle(o, n)) != 0)
+		return code;
+	return hold_end(o, &h, ban_prepare(o, n, &h, step, false));
 }
 
 static bool is_planned(json *step)
@@ -416,24 +427,104 @@ static int node_restart(struct operation *o, const struct cib_node *n, json *ste
 	return hold_end(o, &h, code);
 }
 
+/* Fills in the constraints that move the addresses to where the ban would */
+static int vacate_prepare(struct operation *o, const struct cib_node *n, struct hold *h, json *step)
+{
+	struct hold ban;
+	int code;
+
+	ban_init(o, n, &ban);
+	code = hold_end(o, &ban, moves_steer(o, n, &ban, h));
+	if (code != 0 || xmlChildElementCount(h->constraints) == 0)
+		return code;
+	return others_judge(o, h, step, true);
+}
+
+/* Unless clients have to be spared, the ban may move what a preference could not */
+static bool is_vacated(struct operation *o, const void *step, struct verdict *v)
+{
+	const struct cib_node *n = node_of(o, step, v);
+
+	if (n == NULL || !is_settled(o, NULL, v))
+		return false;
+	FOR_EACH_PRIMITIVE (p, o->state.cib)
+		if (is_gentle(o) && is_service_address(&o->state, p) &&
+		    node_running(o->state.cib, p) == n)
+			return never(v, "Pacemaker leaves %s there; see its constraints",
+				     address_of(p));
+	return addresses_run(o, v);
+}
+
+static bool may_stop(struct operation *o, const void *step, struct verdict *v)
+{
+	return all_may_restart(o, NULL, v) && is_vacated(o, step, v);
+}
+
+static int node_empty(struct operation *o, const struct cib_node *n, struct hold *h, json *step)
+{
+	const char *name = field_text(step, "name", "");
+	char *failure = text_format("cannot empty %s", name);
+	int code = moves_check_gentle(o, n);
+
+	if (code == 0 && (code = vacate_prepare(o, n, h, step)) == 0 &&
+	    xmlChildElementCount(h->constraints) > 0)
+		code = hold_begin(o, h);
+	if (code == 0) {
+		say(o, "%s: emptying", name);
+		code = await(o, is_vacated, step, failure);
+	}
+	if (code == 0) {
+		moves_note(o);
+		code = clients_disconnect(o, cib_node_named(o->state.cib, name), step);
+	}
+	if (code == 0)
+		code = await(o, may_stop, step, "cannot continue");
+	free(failure);
+	return code;
+}
+
+/* The node, if it is still to be restarted; otherwise this skips the step */
+static const struct cib_node *step_node(struct operation *o, json *step)
+{
+	const char *name = field_text(step, "name", "");
+	const struct cib_node *n = cib_node_named(o->state.cib, name);
+	const char *excuse = n != NULL ? node_skip_reason(o, n) : "it has been removed";
+
+	if (excuse == NULL)
+		return n;
+	say(o, "%s: skipped, because %s", name, excuse);
+	add_text(step, "result", "skipped");
+	add_text(step, "why", excuse);
+	return NULL;
+}
+
+static int node_empty_and_restart(struct operation *o, const struct cib_node *n, json *step)
+{
+	struct hold h;
+	int code;
+
+	hold_init(o, &h, 2 + grace_waits(o));
+	o->outer_hold = &h;
+	code = node_empty(o, n, &h, step);
+	if (code == 0 && (n = step_node(o, step)) != NULL && (code = update_check(o)) == 0)
+		code = node_restart(o, n, step);
+	o->outer_hold = NULL;
+	return hold_end(o, &h, code);
+}
+
 static int step_run(struct operation *o, json *step)
 {
-	const char *name = field_text(step, "name", ""), *excuse;
+	const char *name = field_text(step, "name", "");
 	int code = await(o, all_may_restart, NULL, "cannot continue");
 	uint64_t begin_ms = monotonic_ms();
 	const struct cib_node *n;
 
-	if (code != 0)
+	if (code != 0 || (n = step_node(o, step)) == NULL || (code = update_check(o)) != 0)
 		return code;
-	n = cib_node_named(o->state.cib, name);
-	excuse = n != NULL ? node_skip_reason(o, n) : "it has been removed";
-	if (excuse != NULL) {
-		say(o, "%s: skipped, because %s", name, excuse);
-		add_text(step, "result", "skipped");
-		add_text(step, "why", excuse);
-		return 0;
-	}
-	if ((code = update_check(o)) != 0 || (code = node_restart(o, n, step)) != 0)
+	code = restart_empties(o) && field(step, "outage") == NULL && node_is_emptied(o, n)
+		   ? node_empty_and_restart(o, n, step)
+		   : node_restart(o, n, step);
+	if (code != 0 || field_is(step, "result", "skipped"))
 		return code;
 	n = cib_node_named(o->state.cib, name);
 	add_text(step, "result", "restarted");

@@ -8,11 +8,13 @@
  *
  * The last node is left without addresses. Filling it would move another node's share a second time, and with fewer than
  * five nodes most addresses would then no longer move just once. The next rolling restart begins with the empty node.
+ * Only with keep_connections, where a move need not cost anything, are the addresses spread again.
  */
 #include "config.h"
 #include "spread.h"
 
 #include <inttypes.h>
+#include "daemon/cib/cib_passive.h"
 #include "tools/cotdb/top/top.h"
 
 /* The names of the nodes that are still to be restarted; the caller's to put */
@@ -44,6 +46,12 @@ static size_t servers_count(struct operation *o, json *except)
 	return count;
 }
 
+bool restart_empties(const struct operation *o)
+{
+	return (is_gentle(o) || keeping_is_on(o->state.cib)) &&
+	       !cib_is_active_passive(o->state.cib);
+}
+
 /* The list of clients that follows has only those of SMB */
 static void other_connections_announce(struct operation *o, json *step)
 {
@@ -57,6 +65,9 @@ static void other_connections_announce(struct operation *o, json *step)
 		    !list_has(field(step, "addresses"), address_of(p)))
 			continue;
 		n = connections_of(o, p).other;
+		if (restart_empties(o) && connections_of(o, p).why_not != NULL)
+			say(o, "A move of %s resets its connections, because %s.", address_of(p),
+			    connections_of(o, p).why_not);
 		json_object_object_add(counts, address_of(p),
 				       n != UINT64_MAX ? json_object_new_uint64(n) : NULL);
 		if (n == UINT64_MAX)
@@ -79,7 +90,10 @@ void moves_announce(struct operation *o)
 		first = first != NULL ? first : step;
 		last = step;
 	}
-	if (field_count(last, "addresses") > 0 && servers_count(o, NULL) > 1) {
+	if (restart_empties(o)) {
+		say(o, "A node's addresses move first, and are spread again at the end.");
+		disconnect_announce(o);
+	} else if (field_count(last, "addresses") > 0 && servers_count(o, NULL) > 1) {
 		bool has_detour =
 		    field_count(first, "addresses") > 0 && servers_count(o, pending) == 0;
 
@@ -90,7 +104,8 @@ void moves_announce(struct operation *o)
 		    has_detour ? field_text(first, "name", "?") : "", has_detour ? " twice" : "",
 		    field_text(last, "name", "?"));
 	}
-	say(o, "Clients reconnect whenever their address moves.");
+	if (!restart_empties(o))
+		say(o, "Clients reconnect whenever their address moves.");
 	FOR_EACH_IN (step, field(o->report, "nodes"))
 		if (field_is(step, "result", "planned"))
 			other_connections_announce(o, step);
@@ -98,17 +113,18 @@ void moves_announce(struct operation *o)
 	json_object_put(pending);
 }
 
-int moves_steer(struct operation *o, const struct cib_node *n, struct hold *h)
+int moves_steer(struct operation *o, const struct cib_node *n, const struct hold *ban,
+		struct hold *h)
 {
 	struct spread s;
 	json *pending;
 	int code;
 
-	if (servers_count(o, NULL) <= 2) /* there is no choice */
+	if (h == ban && servers_count(o, NULL) <= 2) /* there is no choice */
 		return 0;
 	pending = pending_nodes(o);
 	spread_read(o, &s, is_managed);
-	code = spread_vacate(&s, n, h, pending);
+	code = spread_vacate(&s, n, ban, pending);
 	if (code == 0)
 		spread_hold(&s, h);
 	spread_end(&s);
@@ -181,6 +197,10 @@ int moves_conclude(struct operation *o)
 	struct spread s;
 
 	if (code != 0)
+		return code;
+	moves_note(o);
+	if (restart_empties(o) &&
+	    (code = addresses_balance_gently(o, add_list(o->report, "balance"))) != 0)
 		return code;
 	moves_note(o);
 	FOR_EACH_MEMBER_NODE (n, o->state.cib) {

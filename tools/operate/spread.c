@@ -43,10 +43,10 @@ static bool is_movable(const struct spread *s, const struct cib_primitive *addre
 	return cib_hands_off(s->cib, address, NULL) == CIB_MANAGED;
 }
 
-/* UINT64_MAX, for a number that is not known, stays that */
-static uint64_t count_sum(uint64_t a, uint64_t b)
+/* An unknown number counts as very many, but leaves the known ones to decide between such addresses */
+static uint64_t count_capped(uint64_t n)
 {
-	return a > UINT64_MAX - b ? UINT64_MAX : a + b;
+	return n < UINT32_MAX ? n : UINT32_MAX;
 }
 
 /* The members of a group follow each other among the primitives */
@@ -58,11 +58,11 @@ static void unit_note(struct spread *s, const struct cib_primitive *p, const siz
 
 	if (s->n_units == 0 || s->units[s->n_units - 1].first->xml != p->xml)
 		s->units[s->n_units++] =
-		    (struct unit){ p, subnet, 0, { 0, 0 }, node, node, node, false };
+		    (struct unit){ p, subnet, 0, 0, 0, node, node, node, false };
 	u = &s->units[s->n_units - 1];
 	u->n_addresses++;
-	u->connections.reported = count_sum(u->connections.reported, count.reported);
-	u->connections.other = count_sum(u->connections.other, count.other);
+	*(count.are_kept ? &u->n_kept : &u->n_reset) += count_capped(count.reported);
+	u->n_reset += count_capped(count.other);
 	FOR_EACH_PRIMITIVE (member, s->cib)
 		if (member->xml == p->xml)
 			s->unit_of[member - s->cib->primitives] = u;
@@ -214,6 +214,19 @@ static bool *refusal_of(const struct spread *s, const struct unit *u, size_t nod
 	return &s->is_refused[(size_t)(u - s->units) * s->cib->n_nodes + node];
 }
 
+void spread_spare(struct spread *s)
+{
+	FOR_EACH_PRIMITIVE (p, s->cib) {
+		const struct unit *u = s->unit_of[p - s->cib->primitives];
+
+		if (u == NULL ||
+		    (u->n_reset == 0 && (p->is_stopped || !is_companion(s, p, u->first))))
+			continue;
+		for (size_t k = 0; k < s->cib->n_nodes; k++)
+			*refusal_of(s, u, k) = true;
+	}
+}
+
 enum answer {
 	STABLE,
 	REFUSED, /* some of the new moves would not last, and are marked */
@@ -306,15 +319,13 @@ static struct move move_rate(const struct spread *s, struct unit *u, size_t to)
 	return m;
 }
 
-/* An address that moves anyway resets no further connections. An unknown number to other ports counts as very many, but
- * leaves the reported ones to decide between such addresses. */
-static uint64_t move_cost(const struct move *m)
+/* An address that moves anyway affects no further connections */
+static bool is_cheaper(const struct unit *u, const struct unit *other)
 {
-	const struct connection_count *n = &m->unit->connections;
-
-	if (m->unit->from != m->unit->to)
-		return 0;
-	return count_sum(n->reported, n->other != UINT64_MAX ? n->other : UINT32_MAX);
+	if (u->from != u->to || other->from != other->to)
+		return other->from == other->to && other->n_reset + other->n_kept > 0;
+	return u->n_reset != other->n_reset ? u->n_reset < other->n_reset
+					    : u->n_kept < other->n_kept;
 }
 
 static bool is_better(const struct move *m, const struct move *best)
@@ -327,7 +338,7 @@ static bool is_better(const struct move *m, const struct move *best)
 		return m->total_gain > best->total_gain;
 	if (m->has_followers != best->has_followers)
 		return best->has_followers;
-	return best->unit != NULL && move_cost(m) < move_cost(best);
+	return best->unit != NULL && is_cheaper(m->unit, best->unit);
 }
 
 /* The best move that has not been refused, and makes the spread more even or leaves the vacated node. It has no unit if
@@ -395,6 +406,8 @@ int spread_vacate(struct spread *s, const struct cib_node *n, const struct hold 
 	int code;
 
 	vacating.leaving = n;
+	if (ban == NULL)
+		return spread_plan(&vacating);
 	vacating.ban = ban;
 	vacating.unsteered = &f;
 	vacating.pending = pending;

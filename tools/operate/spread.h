@@ -10,10 +10,10 @@ struct unit {
 	const struct cib_primitive *first; /* of its addresses */
 	const size_t *subnets;		   /* of each address */
 	size_t n_addresses;
-	struct connection_count connections; /* of all its addresses */
-	size_t from, to;    /* nodes of the CIB; the same until it is planned to move */
-	size_t accepted;    /* the last `to` that the scheduler has agreed to */
-	bool has_followers; /* outside its group */
+	uint64_t n_reset, n_kept; /* the connections of all its addresses, at a move */
+	size_t from, to;	  /* nodes of the CIB; the same until it is planned to move */
+	size_t accepted;	  /* the last `to` that the scheduler has agreed to */
+	bool has_followers;	  /* outside its group */
 };
 
 struct spread {
@@ -41,9 +41,11 @@ void spread_read(struct operation *o, struct spread *s,
 		 bool (*is_server)(struct operation *o, const struct cib_node *n));
 void spread_end(struct spread *s);
 bool spread_is_even(const struct spread *s);
+/* Rules out the moves that would reset a connection, or restart another resource. */
+void spread_spare(struct spread *s);
 /* Plans the moves that make the spread even. */
 int spread_plan(struct spread *s);
-/* Plans only the moves off a node that the hold bans. They avoid the nodes that are named in pending, if they can. */
+/* Plans only the moves off a node that the hold bans; without one, they have to last by themselves. They avoid the nodes that are named in pending, if they can. */
 int spread_vacate(struct spread *s, const struct cib_node *n, const struct hold *ban,
 		  json *pending);
 /* Adds a constraint for each planned move. */
@@ -57,5 +59,14 @@ struct unit *unit_moving(const struct spread *s, const struct cib_primitive *p);
 /* Whether p moves with the address, and is no service address itself */
 bool is_companion(const struct spread *s, const struct cib_primitive *p,
 		  const struct cib_primitive *address);
+
+/* ---- spread_run.c: the planned moves, as a list of JSON ---- */
+
+/* Prints the moves and whom they hurt, and adds them to the list. */
+void spread_print(const struct spread *s, json *moves);
+/* Begins the hold, and waits for the moves. The spread is invalid afterwards. */
+int spread_run(const struct spread *s, struct hold *h, json *moves, const char *failure);
+/* A goal: each address is where its move has led */
+bool have_moved(struct operation *o, const void *moves, struct verdict *v);
 
 #endif

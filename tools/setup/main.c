@@ -275,7 +275,7 @@ static void hold_respect(struct setup *s)
 {
 	struct verdict v;
 
-	if (!s->is_local && s->plan.n > 0 && !hold_is_free(s->cib, &v))
+	if (!s->is_local && s->plan.n > 0 && !hold_is_free(s->cib, NULL, &v))
 		texts_add(s->is_dry ? &s->notes : &s->refusals, "%s", v.why);
 }
 

@@ -67,7 +67,7 @@ static bool is_as_before(struct setup *s)
 	struct cib *now;
 	bool is_gone;
 
-	if (s->n_shares > 0 || s->realm != NULL || s->continuous.n > 0 ||
+	if (s->n_shares > 0 || s->realm != NULL || s->continuous.n > 0 || s->keeps_connections ||
 	    unfinished_is_continued(s) || !pacemaker_read(&s->operation, &now, why))
 		return false;
 	is_gone = resource_with_address(now, s->new_addresses.of) == NULL;

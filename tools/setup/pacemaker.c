@@ -144,6 +144,20 @@ static void request_describe(struct setup *s)
 			  s->new_addresses.of[i].nic);
 }
 
+/* A new resource has the parameter from its layout */
+static void keeping_compare(struct setup *s)
+{
+	if (!s->keeps_connections || keeping_is_on(s->cib))
+		return;
+	if (s->base.is_single)
+		setup_refuse(s, "--keep-connections needs smbd on several nodes at once, and so a "
+				"cluster filesystem");
+	texts_add(&s->plan, "Pacemaker: set keep_connections=true; cotdb verify --failover tests "
+			    "whether the network allows that");
+	if (s->owned.cotdb != NULL)
+		edit_param(edit_find(s->after, s->owned.cotdb->id), "keep_connections", "true");
+}
+
 /* The constraints that the admin has changed do not get a new address */
 static void addresses_check(struct setup *s)
 {
@@ -172,6 +186,7 @@ void pacemaker_compare(struct setup *s)
 	s->wanted = wanted_objects(s);
 	s->after = edit_copy(s->cib->doc);
 	request_describe(s);
+	keeping_compare(s);
 	resources_compare(s, &s->wanted);
 	if (s->refusals.n > 0)
 		return;

@@ -162,6 +162,7 @@ int request_read(struct setup *s)
 	s->is_dry = t->option[TOOL_OPTION_dry_run] != NULL;
 	s->is_takeover = !s->is_local && t->option[TOOL_OPTION_take_over] != NULL;
 	s->may_be_old_server = t->option[TOOL_OPTION_take_over] != NULL;
+	s->keeps_connections = t->option[TOOL_OPTION_keep_connections] != NULL;
 	s->is_pcs = output != NULL && strcmp(output, "pcs") == 0;
 	if (s->is_undo)
 		return tool_allow_only(
@@ -173,8 +174,9 @@ int request_read(struct setup *s)
 	if (code != 0)
 		return code;
 	if (s->is_local &&
-	    (code = tool_allow_only(t, ~(TOOL_SET(continuous) | TOOL_SET(old_server)),
-				    "with --local")) != 0)
+	    (code = tool_allow_only(
+		 t, ~(TOOL_SET(continuous) | TOOL_SET(old_server) | TOOL_SET(keep_connections)),
+		 "with --local")) != 0)
 		return code;
 	if (output != NULL && !s->is_pcs && strcmp(output, "crm") != 0)
 		return tool_fail(t, TOOL_EXIT_USAGE, "--output must be crm or pcs");

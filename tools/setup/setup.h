@@ -102,6 +102,7 @@ struct setup {
 	struct setup_share share[SETUP_MOST];
 	size_t n_shares;
 	struct texts continuous; /* names of shares */
+	bool keeps_connections;
 	struct service_addresses addresses;
 	struct texts voters; /* those that were named, and those that are found */
 	bool is_local, is_undo, is_dry, is_pcs, is_takeover;

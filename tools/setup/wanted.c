@@ -148,6 +148,8 @@ struct layout_plan wanted_objects(struct setup *s)
 		.anchors = anchors,
 		.n_anchors = mount != NULL ? layout_anchors_find(s->cib, mount, anchors) : 0,
 		.has_winbindd = s->realm != NULL,
+		.cotdb_params = &(const struct layout_setting){ "keep_connections", "true" },
+		.n_cotdb_params = s->keeps_connections && s->owned.cotdb == NULL,
 		.addresses = addresses,
 		.has_start_order = needs_start_order(s),
 		.voters = (const char *const *)s->voters.text,

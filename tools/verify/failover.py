@@ -12,7 +12,7 @@ import select
 import sys
 import time
 
-from . import client, pacemaker
+from . import client, keeping, pacemaker
 from .client import Account, File, Session, SmbError, Tree
 from .findings import Findings, finding
 from .job import EXIT_USAGE, Error, Job
@@ -29,7 +29,8 @@ RETRY_FIX = "Check Pacemaker with crm_mon -1, and run verify again."
 
 def address_choose(job: Job) -> dict | None:
     """Of the addresses on other nodes, the one that disturbs the fewest clients. An own address comes last, because the
-    connection to it may start from that address too, and then is not reset."""
+    connection to it may start from that address too, and then is not reset. The proof that connections stay needs
+    one with a client."""
     movable = [one for one in job.status.get("addresses", []) if one["resource"]]
     if job.address is not None:
         try:
@@ -39,7 +40,8 @@ def address_choose(job: Job) -> dict | None:
             raise Error(f"verify: Pacemaker has no service address '{job.address}'; see cotdb addresses",
                         EXIT_USAGE) from None
     own = next((node["pnn"] for node in job.status["nodes"] if node["is_self"]), None)
-    return min(movable, default=None, key=lambda one: ((one["node"] or {}).get("pnn") == own, one["connections"]))
+    return min(movable, default=None, key=lambda one: (
+        keeping.is_on(job) and not one["connections"], (one["node"] or {}).get("pnn") == own, one["connections"]))
 
 
 class Writer:
@@ -121,14 +123,17 @@ class Failover:
     def __init__(self, job: Job, account: Account, address: dict, findings: Findings, progress: Progress) -> None:
         self.job, self.account, self.findings, self.progress = job, account, findings, progress
         self.address, self.resource, self.connections = address["address"], address["resource"], address["connections"]
-        self.effect = pacemaker.Effect()
+        self.row, self.effect = address, pacemaker.Effect()
+        self.banned: list[str] = []
+        self.kept: int | None = None
 
     def is_agreed(self, source: str, target: str, others: set[str]) -> bool:
         """Other resources and clients at risk are named even if there is no question"""
         if self.job.is_confirmed and not others and self.effect.clients.get("with_open_files") == 0:
             return True
         self.progress.clear()
-        text = (f"Pacemaker will move {self.address} ({self.resource}) from {source} to {target}. This resets its "
+        text = (f"Pacemaker will move {self.address} ({self.resource}) from {source} to {target}. "
+                f"This {'should keep' if self.row.get('move_keeps') else 'resets'} its "
                 f"clients' connections ({counted(self.connections, 'connection', 'connections')} at the start).")
         if others:
             text += f" It will also move or restart {', '.join(sorted(others))}."
@@ -138,12 +143,20 @@ class Failover:
         print("Type yes to continue: ", end="", file=sys.stderr, flush=True)
         return sys.stdin.readline() == "yes\n"
 
+    def ban_choose(self, source: str) -> None:
+        """If the address can avoid this node, verify's own connection can be kept"""
+        own = self.job.status["node"].get("name")
+        for self.banned in [[source, own]] * (keeping.is_on(self.job) and own not in (None, source)) + [[source]]:
+            self.effect = pacemaker.Ban(self.job, self.resource, self.banned).effect()
+            if self.effect.stops <= set(self.effect.starts):
+                return
+
     def plan(self) -> str | None:
         """The address's node, if a move is possible and wanted"""
         self.progress.show("Asking Pacemaker's scheduler")
         source = pacemaker.locate(self.job, self.resource)
         if source:
-            self.effect = pacemaker.Ban(self.job, self.resource, source).effect()
+            self.ban_choose(source)
         stops, starts = self.effect.stops, self.effect.starts
         if self.resource not in stops:
             reason, fix = f"Pacemaker does not manage or run {self.resource} now", \
@@ -160,12 +173,15 @@ class Failover:
 
     def move(self, source: str) -> tuple[str, str | None]:
         """Where the address went, and where it is without the constraint"""
-        ban = pacemaker.Ban(self.job, self.resource, source)
+        ban, begin = pacemaker.Ban(self.job, self.resource, self.banned), time.monotonic()
         try:
             self.progress.show(f"Moving {self.address}")
             ban.add()
             pacemaker.settle(self.job)
             target = pacemaker.locate(self.job, self.resource)
+            if keeping.is_on(self.job) and target not in (None, source):
+                self.progress.show("Testing the connections that have stayed")
+                self.kept = keeping.proof(self.job, self.row, source, begin, self.findings)
         finally:
             if left := ban.remove():
                 self.findings.add(finding("constraint-left", resource=self.resource, node=source, **left))
@@ -195,7 +211,7 @@ class Failover:
             os.write(stop_write, b"\n")
             return {"address": self.address, "resource": self.resource, "share": share.label, "from": source,
                     "to": target, "now_on": now_on, "waited_ms": round(waited(worker) * 1000),
-                    "clients": self.effect.clients}
+                    "kept_connections": self.kept, "clients": self.effect.clients}
         except pacemaker.NoBan as e:
             self.findings.add(finding("failover-not-tried", reason=e, fix=RETRY_FIX))
             return None

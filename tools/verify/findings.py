@@ -71,6 +71,13 @@ TABLE = {
     "failover-not-tried": (UNKNOWN, "No address was moved: {reason}.", "{fix}"),
     "failover-failed": (FAILED, "The failover of {address} has failed: {reason}.",
                         "See crm_mon -1rf for failed actions and fail counts, and run cotdb health."),
+    "not-kept": (FAILED, "The connections to {address} have not stayed through its move: {reason}.",
+                 "Run cotdb check. The network has to let each node send from the clients' and the service addresses; "
+                 "see doc/configure.md. If it cannot, turn keep_connections off."),
+    "partly-kept": (NOTE, "Not all connections to {address} have stayed: {reason}. These clients may be switched off, "
+                    "or on a network that does not allow it.", ""),
+    "keeping-untested": (UNKNOWN, "It is not proved that connections stay: {address} had no client outside the two "
+                         "nodes.", "Connect a client on another machine to a service address, and run verify again."),
     "constraint-left": (FAILED, "Cannot remove the constraint {id}, which bans {resource} from {node} until {end}.",
                         "Run:\n{command}"),
 }

@@ -31,6 +31,7 @@ class Job:
     is_json: bool
     timeout_ms: int     # for each answer
     socket: str         # the daemon's
+    program: str        # cotdb itself
     status: dict        # the daemon's
     nodes: list[dict]   # with their roles, as in the report of health
     authentication_fd: int | None = None    # a copy of authentication_file in UTF-8

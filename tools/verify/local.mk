@@ -8,7 +8,7 @@ dist_verify_DATA = \
 	tools/verify/client.py \
 	tools/verify/failover.py \
 	tools/verify/findings.py \
-	tools/verify/job.py \
+	tools/verify/job.py tools/verify/keeping.py \
 	tools/verify/main.py \
 	tools/verify/output.py \
 	tools/verify/pacemaker.py \

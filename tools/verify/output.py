@@ -77,6 +77,9 @@ def routes_text(routes: list[dict], kind: str, several: str) -> str:
 def failover_print(move: dict) -> None:
     paragraph(f"{move['address']} has moved from {move['from']} to {move['to']}. "
               f"The client waited {move['waited_ms'] / 1000:.2f} s.")
+    if move["kept_connections"]:
+        paragraph(f"{counted(move['kept_connections'], 'connection has', 'connections have')} stayed on "
+                  f"{move['from']}, so the network allows keep_connections.")
     if move["now_on"] != move["to"]:
         paragraph(f"Pacemaker has then moved it to {move['now_on']}, as its configuration prefers.")
     print()

@@ -50,11 +50,11 @@ class Effect:
 
 
 class Ban:
-    """Keeps a resource off a node, by way of tools/operate/ban.c. That program bounds each of its waits, and removes
-    the constraint also if verify is killed."""
+    """Keeps a resource off some nodes, by way of tools/operate/ban.c. That program bounds each of its waits, and
+    removes the constraint also if verify is killed."""
 
-    def __init__(self, job: Job, resource: str, node: str) -> None:
-        self.arguments = resource, node, str(job.timeout_ms), job.socket
+    def __init__(self, job: Job, resource: str, nodes: list[str]) -> None:
+        self.arguments = resource, " ".join(nodes), str(job.timeout_ms), job.socket
         self.process: subprocess.Popen | None = None
         self.answer: dict = {}
 

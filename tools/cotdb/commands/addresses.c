@@ -58,6 +58,22 @@ static void print_no_link(struct json_object *status, FILE *out)
 	}
 }
 
+static void print_kept(struct json_object *status, FILE *out)
+{
+	FOR_EACH_IN (a, field(status, "addresses")) {
+		FOR_EACH_IN (node, field(a, "kept_on"))
+			print_line(out, "%s keeps %s of the connections to %s.",
+				   field_text(node, "name", "?"),
+				   field_text(node, "connections", "?"),
+				   field_text(a, "address", "?"));
+		if (field_bool(status, "keep_connections", false) && field(a, "node") != NULL &&
+		    !field_bool(a, "move_keeps", false))
+			print_line(out, "A move of %s would reset its connections: %s.",
+				   field_text(a, "address", "?"),
+				   field_text(a, "move_resets_because", "?"));
+	}
+}
+
 static void print_not_serving(struct json_object *status, FILE *out)
 {
 	FOR_EACH_IN (node, field(status, "not_serving"))
@@ -95,6 +111,7 @@ static void print_addresses(struct json_object *status, FILE *out)
 		table_add(&t, field_text(a, "other_connections", "unknown"));
 	}
 	table_print(&t, out, "");
+	print_kept(status, out);
 	print_no_link(status, out);
 	print_not_serving(status, out);
 	print_silent(status, out);
@@ -174,7 +191,7 @@ int command_addresses(struct tool *t)
 
 	if (t->operands.n > 0)
 		return command_operate(t);
-	if ((code = tool_allow_only(t, 0, "without add, remove or balance")) != 0 ||
+	if ((code = tool_allow_only(t, 0, "without add, remove, balance or empty")) != 0 ||
 	    (code = ask_status_or_fail(t, &status)) != 0)
 		return code;
 	if (tool_left_ms(t) > OTHERS_MS)

@@ -252,6 +252,11 @@ static void connections_print(const struct metric *m, const struct subject *s)
 	field_print(m, s->report, "nodes[].smb_connections");
 }
 
+static void kept_print(const struct metric *m, const struct subject *s)
+{
+	field_print(m, s->report, "nodes[].kept_connections");
+}
+
 static void served_print(const struct metric *m, const struct subject *s)
 {
 	field_print(m, s->report, "databases[].is_served");

@@ -72,7 +72,10 @@ static json *nodes_json(const struct tool *t)
 static json *job_of(const struct tool *t, json *status)
 {
 	json *job = json_object_new_object(), *shares = json_object_new_array();
+	char *program = realpath("/proc/self/exe", NULL);
 
+	add_text(job, "program", program != NULL ? program : "cotdb");
+	free(program);
 	for (int i = 0; i < t->operands.n; i++)
 		json_object_array_add(shares, json_object_new_string(t->operands.word[i]));
 	json_object_object_add(job, "shares", shares);

@@ -183,11 +183,17 @@ void node_samba_add(json *to, const struct judge *j, const struct node *n)
 	static const char *const names[] = { NULL, "down", "suspended", "up" };
 	enum service smbd = service_of(n, "smbd");
 	json *addresses = json_object_new_array();
+	uint64_t kept = 0;
 
-	FOR_EACH_IN (address, field(j->inside, "addresses"))
+	FOR_EACH_IN (address, field(j->inside, "addresses")) {
 		if (node_has_address(n, address))
 			json_object_array_add(addresses,
 					      json_object_get(field(address, "address")));
+		FOR_EACH_IN (node, field(address, "kept_on"))
+			if (field_number(node, "pnn", UINT64_MAX) == n->pnn)
+				kept += field_number(node, "connections", 0);
+	}
+	add_number(to, "kept_connections", kept);
 	add_text(to, "samba_version",
 		 smbd != SERVICE_DOWN ? field_text(n->status, "samba.version", NULL) : NULL);
 	add_text(to, "smbd", names[smbd]);

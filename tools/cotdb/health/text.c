@@ -155,7 +155,11 @@ static void nodes_print(json *report, FILE *out)
 		table_add(&t, samba[0] != '-' ? smbd_claim_brief(samba) : samba);
 		service_add(&t, node, "smbd");
 		service_add(&t, node, "winbindd");
-		table_add(&t, field_text(node, "smb_connections", "?"));
+		if (field_number(node, "kept_connections", 0) > 0)
+			table_addf(&t, "%s (%s kept)", field_text(node, "smb_connections", "?"),
+				   field_text(node, "kept_connections", "?"));
+		else
+			table_add(&t, field_text(node, "smb_connections", "?"));
 		table_add(&t, addresses[0] != '\0' ? addresses : "-");
 		free(addresses);
 	}

@@ -119,7 +119,8 @@ static int database_search(struct search *s)
 	s->before = s->now;
 	s->now = json_object_new_object();
 	s->n_records = 0;
-	return ask_records(s->socket, s->db_id, monotonic_ms() + TRAVERSE_MS, record_take, s);
+	return ask_records(s->socket, s->db_id, ASK_ALL_NODES, monotonic_ms() + TRAVERSE_MS,
+			   record_take, s);
 }
 
 /* A question about a lost node's process would use up the time for which the engine lets smbd wait for the fencing

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* keeping.h: where keep_connections cannot work (doc/design/kept-connections.md), for check and the plans of moves */
+#ifndef COTDB_CHECK_KEEPING_H
+#define COTDB_CHECK_KEEPING_H
+
+#include "findings.h"
+#include "lib/json_add.h"
+
+bool keeping_is_on(const struct cib *cib);
+/* What in the CIB rules it out for that address, as a static text; NULL: nothing does */
+const char *keeping_obstacle(const struct cib *cib, const struct cib_primitive *address);
+void check_keeping(const struct cib *cib, struct cib_findings *f);
+/* statuses: a list, one for each node */
+void check_forwarding(const struct cib *cib, json *statuses, struct cib_findings *f);
+/* A finding about a feature that the admin has chosen, and that affects only the clients that use it */
+void keeping_remark(const struct cib *cib, uint32_t nodeid, const char *text,
+		    struct cib_findings *f);
+
+#endif

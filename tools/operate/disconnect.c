@@ -1,0 +1,250 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * disconnect.c: ends the connections that a node keeps, each at a moment when its client loses nothing
+ * (doc/design/kept-connections.md). cotdb(8) describes a step's "emptied".
+ *
+ * A hold delays the client's next request, so only those are held that seem to have nothing open. A hold ends by itself,
+ * so the command may end at any time. Clients of the node's own address cannot be held; they are only waited for.
+ */
+#include "config.h"
+#include "node_clients.h"
+
+#include <inttypes.h>
+#include "lib/duration.h"
+#include "lib/monotonic.h"
+#include "tools/cotdb/top/top.h"
+
+#define GRACE_MS    120000U
+#define LIST_AT_MS  3000U /* most clients are gone by then */
+#define LISTED_MAX  1000U
+#define PRINTED_MAX 20U
+
+struct emptying {
+	struct node_clients clients;
+	json *report;
+	char *name;
+	struct verdict unknown; /* why the last read has failed; "": it has not */
+	uint64_t list_ms, end_ms;
+};
+
+bool grace_read(const struct tool *t, unsigned int *ms)
+{
+	*ms = GRACE_MS;
+	return t->option[TOOL_OPTION_grace] == NULL ||
+	       duration_parse(t->option[TOOL_OPTION_grace], ms) == 0;
+}
+
+static unsigned int grace_ms(const struct operation *o)
+{
+	unsigned int ms;
+
+	(void)grace_read(o->t, &ms);
+	return ms;
+}
+
+/* One each for the rounding, the question and the forcing */
+unsigned int grace_waits(const struct operation *o)
+{
+	return grace_ms(o) / (o->t->timeout_ms + 1) + 3;
+}
+
+void disconnect_announce(const struct operation *o)
+{
+	say(o,
+	    "Each kept connection is ended when it has no file open. If some are left after %g s, "
+	    "%s.",
+	    grace_ms(o) / 1000.0,
+	    is_gentle(o)			    ? "this command stops"
+	    : o->t->option[TOOL_OPTION_yes] != NULL ? "they are reset"
+						    : "this command asks");
+}
+
+/* ---- who is left ---- */
+
+static bool clients_read(struct emptying *e, bool only_quiet)
+{
+	node_clients_end(&e->clients);
+	e->clients.only_quiet = only_quiet;
+	e->unknown = (struct verdict){ .why = "" };
+	return node_clients_read(&e->clients, &e->unknown);
+}
+
+static void client_add(const struct node_client *client, json *list)
+{
+	const struct samba_channel *channel = &client->channel;
+	json *to = list_add_object(list), *files = add_list(to, "files");
+
+	add_text(to, "client", channel->client[0] != '\0' ? channel->client : NULL);
+	add_text(to, "address", channel->server[0] != '\0' ? channel->server : NULL);
+	add_number(to, "pid", (uint64_t)channel->process.pid);
+	add_bool(to, "is_kept", client->is_kept);
+	add_number(to, "locks", client->n_locks);
+	json_object_object_add(to, "uid",
+			       client->n_files > 0 ? json_object_new_uint64(client->uid) : NULL);
+	for (size_t i = 0; i < client->n_files; i++)
+		list_add_text(files, "%s", client->files[i]);
+}
+
+static void client_print(const struct operation *o, json *client)
+{
+	const size_t n = field_count(client, "files");
+	const uint64_t locks = field_number(client, "locks", 0);
+	char *files = list_text(field(client, "files")), locked[48] = "";
+
+	if (locks > 0)
+		(void)snprintf(locked, sizeof(locked), "%" PRIu64 " lock%s; ", locks,
+			       locks == 1 ? "" : "s");
+	say(o, "  %s (user %s) at %s (pid %s): %s%s%s", field_text(client, "client", "a client"),
+	    field_text(client, "user", field_text(client, "uid", "unknown")),
+	    field_text(client, "address", "an unknown address"), field_text(client, "pid", "?"),
+	    locked, n > 0 ? files : "a request is under way, or it has several channels",
+	    n == NODE_CLIENT_FILES ? ", ..." : "");
+	free(files);
+}
+
+static void left_report(struct emptying *e)
+{
+	const struct operation *o = e->clients.o;
+	json *list = add_list(e->report, "left");
+
+	add_text(e->report, "unknown", e->unknown.why[0] != '\0' ? e->unknown.why : NULL);
+	if (e->unknown.why[0] != '\0') {
+		say(o, "  It is unknown what they have open: %s.", e->unknown.why);
+		return;
+	}
+	for (size_t i = 0; i < e->clients.n && i < LISTED_MAX; i++)
+		client_add(e->clients.list[i], list);
+	users_add(list);
+	for (size_t i = 0; i < e->clients.n && i < PRINTED_MAX; i++)
+		client_print(o, list_at(list, i));
+	if (e->clients.n > PRINTED_MAX)
+		say(o, "  and %zu more; --json lists up to %u", e->clients.n - PRINTED_MAX,
+		    LISTED_MAX);
+}
+
+/* ---- without a loss ---- */
+
+static bool seems_free(const struct node_client *client)
+{
+	return !node_client_loses(client);
+}
+
+static bool is_free(const struct node_client *client)
+{
+	return client->is_quiet && !node_client_loses(client);
+}
+
+static bool is_not_free(const struct node_client *client)
+{
+	return !is_free(client);
+}
+
+/* The list is as of the end */
+static void round_run(struct emptying *e)
+{
+	if (!clients_read(e, false) || node_clients_change(&e->clients, KEPT_HOLD, seems_free) == 0)
+		return;
+	if (clients_read(e, true)) {
+		(void)node_clients_change(&e->clients, KEPT_END_IF_QUIET, is_free);
+		(void)node_clients_change(&e->clients, KEPT_RESUME, is_not_free);
+	}
+	(void)clients_read(e, false);
+}
+
+static bool is_empty(const struct emptying *e)
+{
+	return e->unknown.why[0] == '\0' && e->clients.n == 0;
+}
+
+static bool grace_poll(void *emptying, struct verdict *v)
+{
+	struct emptying *e = emptying;
+	uint64_t now_ms = monotonic_ms(), left_s;
+
+	round_run(e);
+	v->read_ms = monotonic_ms() - now_ms;
+	now_ms += v->read_ms;
+	if (is_empty(e) || now_ms >= e->end_ms)
+		return true;
+	left_s = (e->end_ms - now_ms + 999) / 1000;
+	if (now_ms >= e->list_ms) {
+		e->list_ms = UINT64_MAX;
+		say(e->clients.o, "%s: waiting up to %" PRIu64 " s for these clients:", e->name,
+		    left_s);
+		left_report(e);
+	}
+	return not_yet(v, "%zu client%s left on %s, for %" PRIu64 " s at most", e->clients.n,
+		       e->clients.n == 1 ? " is" : "s are", e->name, left_s);
+}
+
+/* ---- by force ---- */
+
+static bool has_no_locks(const struct node_client *client)
+{
+	return client->n_locks == 0;
+}
+
+/* Each poll ends those without locks, or else the rest. In between, a client with locks may finish. */
+static bool force_poll(void *emptying, struct verdict *v)
+{
+	struct emptying *e = emptying;
+	size_t n;
+
+	round_run(e);
+	if (e->clients.n_kept == 0) /* if that is unknown, a restart will end them */
+		return true;
+	n = node_clients_change(&e->clients, KEPT_END, has_no_locks);
+	if (n == 0)
+		n = node_clients_change(&e->clients, KEPT_END, NULL);
+	add_number(e->report, "forced", field_number(e->report, "forced", 0) + n);
+	return not_yet(v, "%s still keeps connections", e->name);
+}
+
+static int force_confirm(const struct emptying *e)
+{
+	struct tool *t = e->clients.o->t, asking = *t;
+	struct tool_failure unused;
+
+	if (is_gentle(e->clients.o))
+		return tool_fail(
+		    t, TOOL_EXIT_FAILED,
+		    "%s still has clients, and serves them on; ask them to close their "
+		    "files, or give a longer --grace",
+		    e->name);
+	if (t->option[TOOL_OPTION_yes] != NULL)
+		return 0;
+	say(e->clients.o, "If you continue, they may lose their open files and locks.");
+	asking.failure = &unused;
+	return tool_confirm(&asking) == 0
+		   ? 0
+		   : tool_fail(t, TOOL_EXIT_FAILED, "%s still has clients, and serves them on",
+			       e->name);
+}
+
+int clients_disconnect(struct operation *o, const struct cib_node *n, json *step)
+{
+	struct emptying e = { .clients = { .o = o, .pnn = cib_node_id(n) - 1 },
+			      .report = json_object_new_object(),
+			      .name = text_copy(n->name),
+			      .list_ms = monotonic_ms() + LIST_AT_MS,
+			      .end_ms = monotonic_ms() + grace_ms(o) };
+	struct wait w = { o->t, UINT64_MAX, "cannot end all connections", NULL };
+	int code;
+
+	json_object_object_add(step, "emptied", e.report);
+	add_number(e.report, "forced", 0);
+	code = wait_for(&w, grace_poll, &e);
+	if (code == 0 && !is_empty(&e))
+		say(o, "%s: these clients are left:", e.name);
+	if (code == 0)
+		left_report(&e);
+	if (code == 0 && !is_empty(&e) && (code = force_confirm(&e)) == 0) {
+		w.end_ms = monotonic_ms() + o->t->timeout_ms;
+		code = wait_for(&w, force_poll, &e);
+		say(o, "%s: %s reset by force", e.name, field_text(e.report, "forced", "?"));
+	}
+	add_bool(e.report, "is_empty", is_empty(&e));
+	node_clients_end(&e.clients);
+	free(e.name);
+	return code;
+}
