@@ -27,6 +27,7 @@ ELSEWHERE = {
     "samba/test_dns_name.py": ("health/dns-name",),
     "samba/test_crashes.py": ("health/smbd-crashed",),
     "samba/test_idmap.py": ("health/idmap-missing",),
+    "samba/test_kept_setup.py": ("check/cannot-keep", "verify/not-kept", "verify/keeping-untested"),
     "samba/test_mount_list.py": ("umount --lazy",),
     "samba/test_rename.py": ("health/sid-changed", "net setlocalsid"),
     "samba/test_rolling_restart.py": ("health/share-limited", "verify/share-limited"),

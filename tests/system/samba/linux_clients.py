@@ -12,8 +12,10 @@ import sys
 import tempfile
 
 HERE = os.path.dirname(os.path.realpath(__file__))
-sys.path += [HERE + "/../cluster", HERE + "/../docs"]
+sys.path += [HERE + "/../cluster", HERE + "/../docs", HERE + "/../../support"]
 from harness import SOURCE, Cluster, base, build, expect_equal, say             # noqa: E402
+import debian_root                                                              # noqa: E402
+import in_release                                                               # noqa: E402
 import linux                                                                    # noqa: E402
 import node_events                                                              # noqa: E402
 import page                                                                     # noqa: E402
@@ -64,6 +66,8 @@ def git(directory, *args):
 
 
 class Lab(Cluster):
+    setup_options, mount_options = "", EVERY_MOUNT
+
     def __init__(self, fs):
         super().__init__(2, *setting_up.OPTIONS, "--fs", fs)
         self.columns = list(COLUMNS)[:None if smbd.has_persistent_handles() else 2]
@@ -71,7 +75,8 @@ class Lab(Cluster):
 
     def set_up(self):
         shares = sorted({COLUMNS[column][0] for column in self.columns})
-        command = f"cotdb setup --yes --name files --address {OWN}/24 --address {RIVAL}/24" + "".join(
+        command = f"cotdb setup --yes --name files --address {OWN}/24 --address {RIVAL}/24{self.setup_options}"
+        command += "".join(
             f" --share {share}=/clusterfs/{share}" + f" --continuous {share}" * (share != "ordinary")
             for share in shares)
         setting_up.mount(self)
@@ -95,7 +100,7 @@ class Lab(Cluster):
             echo 100 >dirty_expire_centisecs; echo 100 >dirty_writeback_centisecs
             python3 -ESB {SOURCE}/tests/system/vm/guest/programs.py {PORT} >/dev/console 2>&1 &""")
         for place, address, share, options in places:
-            client.mount(f"//{address}/{share}", f"{EVERY_MOUNT},{options}", place)
+            client.mount(f"//{address}/{share}", f"{self.mount_options},{options}".lstrip(","), place)
         self.wait(f"the programs of {client.name}", lambda: client.listens(PORT), 60, 0.5)
         self.clients[client.sh("uname -r").strip()] = client
 
@@ -179,12 +184,18 @@ class Lab(Cluster):
         self.other = 3 - self.own
         if node_events.holder(self, RIVAL) != (place := self.own if event == BYSTANDER else self.other):
             node_events.move(self, "p_ip2", place)
+        self.programs_begin()
+
+    def directories_make(self):
         self.round += 1
         self.directories = {(kernel, column): self.shared_file(f"{COLUMNS[column][0]}/{self.round}-{kernel}-{column}")
                             for kernel in self.clients for column in self.columns}
         for directory in self.directories.values():
             shutil.copytree(self.shared_file("template"), directory)
         run("chown", "-R", f"{smbd.UID}:{smbd.UID}", *self.directories.values())
+
+    def programs_begin(self):
+        self.directories_make()
         for step in "connect", "spawn", "begin":
             seen = self.step(step)
         expect_equal({key: words for key, words in seen.items() if words}, {}, "the programs work")
@@ -224,12 +235,28 @@ class Lab(Cluster):
         return certain <= set(seen) <= possible
 
 
-def check(kernels, events):
+@contextlib.contextmanager
+def lab_with_clients(kind, kernels):
     """kernels: their directories"""
     build.packages("cifs")
-    with ext4() as fs, Lab(fs) as lab:
+    with ext4() as fs, kind(fs) as lab:
         with concurrent.futures.ThreadPoolExecutor() as pool:
             clients = pool.map(linux.boot, kernels)
             lab.set_up()
             list(pool.map(lab.client_add, clients))
+        yield lab
+
+
+def check(kernels, events):
+    with lab_with_clients(Lab, kernels) as lab:
         expect_equal([cell for event in events for cell in lab.go_through(event)], [], "the table is right")
+
+
+def kernels_with_4_25():
+    """Moves the test to a Debian with Samba 4.25, if need be. That gets the host's kernels, because it would have to
+    unpack them at each run."""
+    bound = [f"/opt/linux-{version}" for version in linux.KERNELS]
+    kernels = bound if all(map(os.path.isdir, bound)) else list(map(linux.kernel, linux.KERNELS))
+    if not smbd.has_persistent_handles():
+        in_release.move_to(debian_root.BACKPORTS, list(zip(kernels, bound)))
+    return kernels
