@@ -20,7 +20,7 @@ enum forward_order {
 enum forward_verdict {
 	FORWARD_BROKEN,
 	FORWARD_QUIET,	     /* it is held, and smbd has answered all that it has received */
-	FORWARD_STILL_QUIET, /* no byte has passed since then, and it stays held */
+	FORWARD_STILL_QUIET, /* no byte has passed since then, and it stays held until the next order */
 	FORWARD_RESUMED,     /* it is not held: it was busy, or FORWARD_HOLD_MS are over */
 };
 

@@ -30,7 +30,7 @@ struct place {
 /* What the kernel has counted for a socket */
 struct traffic {
 	uint64_t bytes_received, bytes_acknowledged;
-	uint32_t pure_acks;
+	uint32_t pure_acks, segments_sent;
 	bool
 	    is_answered; /* all has been read, the last data was an answer, and the client has it */
 };
@@ -48,7 +48,7 @@ struct flow {
 	struct {
 		LIST_ENTRY(flow) link;
 		uint64_t due_ms; /* 0: none is under way */
-		bool is_probing;
+		bool is_probing, has_sent;
 		struct traffic before;
 		struct keepalive smbds;
 	} proof;
@@ -56,6 +56,7 @@ struct flow {
 		LIST_ENTRY(flow) link;
 		uint64_t since_ms; /* 0: it is not held */
 		unsigned int quiet_samples;
+		bool is_confirmed; /* only the engine ends it, however late it hears of that */
 		struct traffic last;
 	} hold;
 };

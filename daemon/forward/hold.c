@@ -40,6 +40,7 @@ void hold_begin(struct flow *f)
 	}
 	f->hold.since_ms = monotonic_ms();
 	f->hold.quiet_samples = 0;
+	f->hold.is_confirmed = false;
 }
 
 /* Counts the samples in a row that are quiet and alike */
@@ -63,7 +64,7 @@ void hold_confirm(struct flow *f)
 		hold_give_up(f);
 		return;
 	}
-	f->hold.since_ms = monotonic_ms(); /* the engine's time to end it */
+	f->hold.is_confirmed = true;
 	verdict_send(f, FORWARD_STILL_QUIET);
 }
 
@@ -86,7 +87,7 @@ int hold_tick(void)
 				hold_give_up(f);
 			due_ms = SAMPLE_MS;
 		}
-		if (f->hold.since_ms != 0 && age_ms >= FORWARD_HOLD_MS)
+		if (f->hold.since_ms != 0 && !f->hold.is_confirmed && age_ms >= FORWARD_HOLD_MS)
 			hold_give_up(f);
 		if (due_ms < 0)
 			due_ms = (int)BUSY_MS;

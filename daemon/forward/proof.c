@@ -4,6 +4,9 @@
  *
  * It does if the client acknowledges something, since that takes a packet in each direction. For an idle connection the
  * kernel sends keepalive probes meanwhile. Unlike a tickle ACK, they pass a firewall that checks sequence numbers.
+ *
+ * It sends none while data is unacknowledged (tcp_keepalive_timer() of Linux), and after a long fencing its next
+ * retransmission may be a minute away. So the client has time until something has been sent.
  */
 #include "config.h"
 #include "forward.h"
@@ -12,8 +15,10 @@
 #include "lib/monotonic.h"
 
 /* By then the new node has announced the address three times (tickle.c), so the client's packets go there */
-#define ANNOUNCED_MS 500U
-#define POLL_MS	     250
+#define ANNOUNCED_MS  500U
+#define POLL_MS	      250
+#define ANSWER_MS     1000U
+#define RETRANSMIT_MS 120000U /* TCP_RTO_MAX of Linux */
 
 static LIST_HEAD(, flow) proving;
 
@@ -24,7 +29,7 @@ void proof_end(struct flow *f)
 	if (f->proof.is_probing)
 		(void)socket_keepalive(f, &f->proof.smbds, NULL);
 	f->proof.due_ms = 0;
-	f->proof.is_probing = false;
+	f->proof.is_probing = f->proof.has_sent = false;
 	LIST_REMOVE(f, proof.link);
 }
 
@@ -56,7 +61,12 @@ static int proof_step(struct flow *f, uint64_t now_ms)
 	if (now.pure_acks != f->proof.before.pure_acks ||
 	    now.bytes_acknowledged != f->proof.before.bytes_acknowledged)
 		return 1;
-	return now_ms < f->proof.due_ms ? 0 : -ETIMEDOUT;
+	if (!f->proof.has_sent && now.segments_sent != f->proof.before.segments_sent) {
+		f->proof.has_sent = true;
+		if (f->proof.due_ms < now_ms + ANSWER_MS)
+			f->proof.due_ms = now_ms + ANSWER_MS;
+	}
+	return now_ms < f->proof.due_ms + (f->proof.has_sent ? 0 : RETRANSMIT_MS) ? 0 : -ETIMEDOUT;
 }
 
 int proof_tick(void)

@@ -25,14 +25,15 @@ struct family {
 	const char *type;  /* of an address */
 	const char *error; /* matches the ICMP error that reports a smaller MTU */
 	const char *quote; /* the connection, in the packet that such an error quotes */
+	const char *ttl;   /* nft's name of the hop limit */
 	const char *ack;   /* the largest length of a segment without data */
 };
 
 static const struct family families[] = {
 	{ "ip", "ipv4_addr", "icmp type destination-unreachable",
-	  "@th,192,32 . @th,240,16 . @th,160,32 . @th,224,16", "80" },
+	  "@th,192,32 . @th,240,16 . @th,160,32 . @th,224,16", "ttl", "80" },
 	{ "ip6", "ipv6_addr", "icmpv6 type packet-too-big",
-	  "@th,256,128 . @th,400,16 . @th,128,128 . @th,384,16", "60" },
+	  "@th,256,128 . @th,400,16 . @th,128,128 . @th,384,16", "hoplimit", "60" },
 };
 
 #define KEY	 "{ip} saddr . tcp sport . {ip} daddr . tcp dport"
@@ -43,12 +44,15 @@ static const char tables[] = "table netdev {table} { flags owner; chain forward 
 			     "set ports { type inet_service; elements = { 445 }; }\n"
 			     "chain divert { type filter hook prerouting priority 500; }\n"
 			     "chain restore { type filter hook input priority -500; }\n"
+			     "chain spare { type filter hook output priority -500; }\n"
 			     "}\n";
 
 /* A SYN is never forwarded. If it has the ports of a known connection, the client has lost that one, and what follows
- * belongs to the new one. */
+ * belongs to the new one. `fwd` lowers the hop limit without checking it (nft_fwd_neigh_eval() of Linux), and two nodes
+ * may briefly disagree. */
 static const char forwarding[] =
     "table netdev {table} { flags owner;\n"
+    "set known_{ip} { " KEY_TYPE "; }\n" /* Linux 6.1 cannot search a map as a set */
     "map others_{ip} { " KEY_TYPE " : {type}; }\n"
     "map errors_{ip} { typeof {quote} : {ip} daddr; }\n"
     "set reused_{ip} { " KEY_TYPE "; flags dynamic, timeout; timeout 10s; }\n"
@@ -57,8 +61,8 @@ static const char forwarding[] =
     "tcp flags & syn == 0 " KEY " != @reused_{ip} fwd {ip} to " KEY
     " map @others_{ip} device meta iif\n"
     "}\n"
-    "chain forward {\n" KEY " @others_{ip} goto forward_{ip}\n"
-    "{error} fwd {ip} to {quote} map @errors_{ip} device meta iif\n"
+    "chain forward {\n" KEY " @known_{ip} {ip} {ttl} > 0 goto forward_{ip}\n"
+    "{error} {ip} {ttl} > 0 fwd {ip} to {quote} map @errors_{ip} device meta iif\n"
     "}\n"
     "}\n";
 
@@ -87,8 +91,8 @@ static const char accepting[] =
     "chain restore {\n"
     "{ip} daddr set meta priority map @addresses_{ip} meta priority set 0 "
     "tcp dport set tcp dport ^ 0xffff\n"
-    "{ip} daddr @unsettled_{ip} tcp dport @ports tcp flags & syn == 0 " KEY " != @own_{ip} drop\n"
     "}\n"
+    "chain spare { tcp flags & rst == rst {ip} saddr @unsettled_{ip} tcp sport @ports drop; }\n"
     "}\n";
 
 static const char no_places[] = "flush set inet {table} unsettled_{ip}\n"
@@ -111,7 +115,8 @@ static void script_expand(const char *text, const struct family *f)
 {
 	const char *const words[][2] = { { "{table}", table },	  { "{ip}", f->ip },
 					 { "{type}", f->type },	  { "{error}", f->error },
-					 { "{quote}", f->quote }, { "{ack}", f->ack } };
+					 { "{quote}", f->quote }, { "{ack}", f->ack },
+					 { "{ttl}", f->ttl } };
 
 	while (*text != '\0') {
 		size_t i = 0;
@@ -264,6 +269,7 @@ void rules_route(const struct flow *f, bool is_wanted)
 		element_change(is_wanted, "inet", "errors", ip, key_of(f, true, key), NULL);
 	} else if (f->route == FORWARD_OTHER) {
 		ctdb_address_text(&f->next_hop, hop);
+		element_change(is_wanted, "netdev", "known", ip, key_of(f, false, key), NULL);
 		element_change(is_wanted, "netdev", "others", ip, key_of(f, false, key), hop);
 		element_change(is_wanted, "netdev", "errors", ip, key_of(f, true, key), hop);
 	}

@@ -121,6 +121,7 @@ int socket_traffic(struct flow *f, struct traffic *t)
 	*t = (struct traffic){
 		.bytes_received = info.tcpi_bytes_received,
 		.bytes_acknowledged = info.tcpi_bytes_acked,
+		.segments_sent = info.tcpi_segs_out,
 		.pure_acks = info.tcpi_segs_in - info.tcpi_data_segs_in,
 		/* Both times are ages */
 		.is_answered = unread == 0 && unacknowledged == 0 &&

@@ -17,7 +17,7 @@ TASTE = "E401,E402,W503,W504,E128,E731,E741,E221,E241,E272,E306,E101,W191,F405"
 WRONG = ["nullPointerRedundantCheck", "ctunullpointer", "ctuuninitvar", "legacyUninitvar", "uninitvar", "syntaxError",
          "unknownEvaluationOrder", "arrayIndexOutOfBoundsCond", "missingInclude"]
 # Names and abbreviations that codespell takes for other words
-NAMES = "2st,ans,fro,lates,nd,whats"
+NAMES = "2st,ans,fro,iif,lates,nd,whats"
 
 
 class Tool:

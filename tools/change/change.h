@@ -106,6 +106,7 @@ static inline const char *address_of(const struct cib_primitive *p)
 
 /* From now on SIGINT, SIGTERM and SIGHUP end the next wait, so that the command can clean up and report */
 void interrupts_catch(void);
+bool interrupt_is_pending(void);
 #define say(o, ...) progress_say((o)->t, __VA_ARGS__)
 /* "a, b" of a list of texts; the caller's to free() */
 char *list_text(json *list);
@@ -228,6 +229,8 @@ struct hold {
 void hold_init(const struct operation *o, struct hold *h, unsigned int n_waits);
 /* node NULL: all nodes */
 void hold_add(struct hold *h, const char *resource, const char *node, const char *score);
+/* Adds a constraint without effect, so that the hold keeps other commands out even if it moves nothing */
+void hold_claim(const struct operation *o, struct hold *h);
 /* A copy of the current CIB with the hold's constraints, which the caller frees */
 xmlDoc *hold_trial(const struct operation *o, const struct hold *h);
 /* Forecasts the effect of the hold's constraints */
@@ -242,7 +245,8 @@ void hold_drop_last(struct hold *h);
 int hold_begin(struct operation *o, struct hold *h);
 /* Removes the first constraint from the cluster ahead of the others */
 int hold_lift_first(struct operation *o, const struct hold *h);
-/* Must always be called, and for an outer hold last. The inner one takes its constraints along. Returns code, the result of the work in between, unless the constraints cannot be removed. */
+/* Must always be called. An inner hold ends first, and takes the outer one's constraints along. Returns code, the result
+ * of the work in between, unless the constraints cannot be removed. */
 int hold_end(struct operation *o, struct hold *h, int code);
 /* Whether no other command has a constraint that has yet to expire. own may be NULL. */
 bool hold_is_free(const struct cib *cib, const struct hold *own, struct verdict *v);

@@ -13,13 +13,14 @@
 #include "change.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+#include "lib/compat.h"
 #include "lib/fd.h"
 #include "lib/monotonic.h"
 
@@ -86,6 +87,11 @@ void hold_add(struct hold *h, const char *resource, const char *node, const char
 	e = part_add(h, rule, "date_expression", k, "-end");
 	attr_add(e, "operation", "lt");
 	attr_add(e, "end", h->end);
+}
+
+void hold_claim(const struct operation *o, struct hold *h)
+{
+	hold_add(h, outermost(cib_cotdb(o->state.cib)), NULL, "0");
 }
 
 void hold_drop_last(struct hold *h)
@@ -163,8 +169,8 @@ bool hold_is_free(const struct cib *cib, const struct hold *own, struct verdict 
 	return true;
 }
 
-/* An XPath for this hold's constraints, and for those of the other holds in the CIB, which are its outer one or have expired; the caller's
- * to free() */
+/* An XPath for this hold's constraints, and for those of the other holds in the CIB, which are its outer one or have
+ * expired; the caller's to free() */
 static char *xpath_of(const struct operation *o, const struct hold *h)
 {
 	char *xpath = text_format("//constraints/rsc_location[starts-with(@id, '%s')]", h->id);
@@ -181,9 +187,19 @@ static char *xpath_of(const struct operation *o, const struct hold *h)
 	return xpath;
 }
 
+/* The closing of the socket alone would not do: the command's other children have it too, and may hang in a filesystem */
+static void release_await(int release, int command, uint64_t end_ms)
+{
+	struct pollfd fds[] = { { .fd = release, .events = POLLIN },
+				{ .fd = command, .events = POLLIN } };
+
+	while (monotonic_ms() < end_ms && poll(fds, 2, (int)RETRY_MS) <= 0)
+		continue;
+}
+
 /* The guard keeps no directory and no output of the command: Pacemaker kills what keeps a filesystem from being
  * unmounted */
-static int guard_run(const struct operation *o, const struct hold *h, int release)
+static int guard_run(const struct operation *o, const struct hold *h, int release, int command)
 {
 	uint64_t end_ms = monotonic_ms() + h->lifetime_ms;
 	char why[WHY_SIZE], *xpath = xpath_of(o, h);
@@ -192,7 +208,7 @@ static int guard_run(const struct operation *o, const struct hold *h, int releas
 	(void)fd_detach(-1);
 	if (chdir("/") != 0)
 		return EXIT_FAILURE;
-	(void)fd_wait(release, POLLIN, end_ms);
+	release_await(release, command, end_ms);
 	for (end_ms = monotonic_ms() + answer_ms(o); !pacemaker_delete(o, xpath, why);) {
 		if (monotonic_ms() >= end_ms)
 			return EXIT_FAILURE;
@@ -209,17 +225,17 @@ int hold_begin(struct operation *o, struct hold *h)
 	char why[WHY_SIZE], unused[WHY_SIZE];
 	int ends[2];
 	struct verdict v;
-	pid_t pid;
+	pid_t command = getpid(), pid;
 
 	if (!hold_is_free(o->state.cib, o->outer_hold, &v))
 		return tool_fail(o->t, TOOL_EXIT_FAILED, "%s", v.why);
 	(void)fflush(stdout);
-	if (pipe2(ends, O_CLOEXEC) != 0 || (pid = fork()) < 0)
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0 || (pid = fork()) < 0)
 		return tool_fail(o->t, TOOL_EXIT_FAILED, "cannot start a process: %s",
 				 strerror(errno));
 	if (pid == 0) {
 		(void)close(ends[1]);
-		_exit(guard_run(o, h, ends[0]));
+		_exit(guard_run(o, h, ends[0], pidfd_open(command, 0)));
 	}
 	(void)setpgid(pid, pid); /* so that a kill of the command's group spares it from now on */
 	(void)close(ends[0]);
@@ -252,6 +268,7 @@ int hold_end(struct operation *o, struct hold *h, int code)
 	h->constraints = NULL;
 	if (h->guard == 0)
 		return code;
+	(void)shutdown(h->release, SHUT_WR);
 	(void)close(h->release);
 	while (waitpid(h->guard, &status, 0) < 0 && errno == EINTR)
 		continue;

@@ -33,6 +33,11 @@ void interrupts_catch(void)
 			(void)sigaction(numbers[i], &note, NULL);
 }
 
+bool interrupt_is_pending(void)
+{
+	return is_interrupted;
+}
+
 char *list_text(json *list)
 {
 	const char *between = "";
@@ -114,7 +119,7 @@ int wait_for(const struct wait *w, bool (*poll)(void *arg, struct verdict *v), v
 
 	for (;;) {
 		struct verdict v = { .why = "" };
-		const bool is_reached = poll(arg, &v);
+		const bool is_reached = !is_interrupted && poll(arg, &v);
 
 		if (is_interrupted)
 			return tool_fail(w->t, TOOL_EXIT_FAILED, "interrupted");

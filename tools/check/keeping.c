@@ -56,6 +56,10 @@ const char *keeping_obstacle(const struct cib *cib, const struct cib_primitive *
 		return "the address is cloned";
 	if (cib_is_true(cib_param(address, "lvs_support").text, false))
 		return "the address has lvs_support";
+	/* swn_service_add_or_update_interface(), source3/rpc_server/witness */
+	for (size_t i = 0; i < cib->n_primitives; i++)
+		if (cib_is_witness(&cib->primitives[i]))
+			return "Samba's witness service tells its clients to reconnect";
 	return has_routes(cib, address) ? "a route moves with the address" : NULL;
 }
 
@@ -89,10 +93,6 @@ void check_keeping(const struct cib *cib, struct cib_findings *f)
 
 		if (why != NULL)
 			cib_findings_add(f, CIB_RULE_CANNOT_KEEP, 0, "%s: %s", p->id, why);
-		/* swn_service_add_or_update_interface(), source3/rpc_server/witness */
-		if (cib_is_witness(p))
-			keeping_remark(cib, 0,
-				       "Samba's witness service tells its clients to reconnect", f);
 	}
 	free(is_movable);
 }

@@ -206,8 +206,7 @@ void clients_report_forecast(struct operation *o, const struct transition *f)
 	json *nodes = json_object_new_array(), *addresses = json_object_new_array();
 
 	FOR_EACH_PRIMITIVE (p, o->state.cib) {
-		if (cib_is_address(p) && will_stop(&o->state, f, p) &&
-		    !connections_of(o, p).are_kept)
+		if (cib_is_address(p) && will_stop(&o->state, f, p))
 			list_add_text(addresses, "%s", address_of(p));
 		FOR_EACH_MEMBER_NODE (n, o->state.cib) {
 			if (cib_is_smbd(p) && transition_has(f, "stop", p->id, n->name))
@@ -217,4 +216,17 @@ void clients_report_forecast(struct operation *o, const struct transition *f)
 	clients_report(o, nodes, addresses);
 	json_object_put(addresses);
 	json_object_put(nodes);
+}
+
+void keeping_remarks_print(struct operation *o)
+{
+	FOR_EACH_NODE (n, cluster_state_picture(o)) {
+		FOR_EACH_IN (finding, field(n->serving, "findings")) {
+			if (field_is(finding, "rule", "cannot-keep") &&
+			    field_is(finding, "severity", "info")) {
+				say(o, "Note: %s.", field_text(finding, "text", "?"));
+				return;
+			}
+		}
+	}
 }

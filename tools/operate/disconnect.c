@@ -97,7 +97,11 @@ static void client_print(const struct operation *o, json *client)
 	say(o, "  %s (user %s) at %s (pid %s): %s%s%s", field_text(client, "client", "a client"),
 	    field_text(client, "user", field_text(client, "uid", "unknown")),
 	    field_text(client, "address", "an unknown address"), field_text(client, "pid", "?"),
-	    locked, n > 0 ? files : "a request is under way, or it has several channels",
+	    locked,
+	    n > 0 ? files
+	    : field_bool(client, "is_kept", false)
+		? "a request is under way, or it has several channels"
+		: "it has to disconnect by itself",
 	    n == NODE_CLIENT_FILES ? ", ..." : "");
 	free(files);
 }
@@ -191,7 +195,7 @@ static bool force_poll(void *emptying, struct verdict *v)
 	size_t n;
 
 	round_run(e);
-	if (e->clients.n_kept == 0) /* if that is unknown, a restart will end them */
+	if (e->clients.n_kept == 0 || interrupt_is_pending())
 		return true;
 	n = node_clients_change(&e->clients, KEPT_END, has_no_locks);
 	if (n == 0)
@@ -208,16 +212,16 @@ static int force_confirm(const struct emptying *e)
 	if (is_gentle(e->clients.o))
 		return tool_fail(
 		    t, TOOL_EXIT_FAILED,
-		    "%s still has clients, and serves them on; ask them to close their "
+		    "%s still has clients, and keeps serving them; ask them to close their "
 		    "files, or give a longer --grace",
 		    e->name);
 	if (t->option[TOOL_OPTION_yes] != NULL)
 		return 0;
-	say(e->clients.o, "If you continue, they may lose their open files and locks.");
+	say(e->clients.o, "They may lose their open files and locks when their connections end.");
 	asking.failure = &unused;
 	return tool_confirm(&asking) == 0
 		   ? 0
-		   : tool_fail(t, TOOL_EXIT_FAILED, "%s still has clients, and serves them on",
+		   : tool_fail(t, TOOL_EXIT_FAILED, "%s still has clients, and keeps serving them",
 			       e->name);
 }
 
@@ -241,7 +245,8 @@ int clients_disconnect(struct operation *o, const struct cib_node *n, json *step
 	if (code == 0 && !is_empty(&e) && (code = force_confirm(&e)) == 0) {
 		w.end_ms = monotonic_ms() + o->t->timeout_ms;
 		code = wait_for(&w, force_poll, &e);
-		say(o, "%s: %s reset by force", e.name, field_text(e.report, "forced", "?"));
+		say(o, "%s: connections reset by force: %s", e.name,
+		    field_text(e.report, "forced", "?"));
 	}
 	add_bool(e.report, "is_empty", is_empty(&e));
 	node_clients_end(&e.clients);

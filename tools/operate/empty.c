@@ -90,21 +90,36 @@ static int plan_make(struct spread *s, const struct cib_node *n)
 	return code != 0 ? code : moves_check_gentle(s->o, n);
 }
 
+static bool has_no_address(struct operation *o, const void *unused, struct verdict *v)
+{
+	if (!is_settled(o, unused, v))
+		return false;
+	FOR_EACH_PRIMITIVE (p, o->state.cib) {
+		const struct cib_node *n =
+		    is_service_address(&o->state, p) ? node_running(o->state.cib, p) : NULL;
+
+		if (n != NULL && field_is(o->report, "node", n->name))
+			return never(v, "%s has come to %s meanwhile; see cotdb health",
+				     address_of(p), n->name);
+	}
+	return true;
+}
+
 static int plan_run(struct operation *o, const struct spread *s, json *moves, bool waits)
 {
 	static const char failure[] = "the addresses have not left";
 	const struct cib_node *n;
 	struct hold h;
-	int code = 0;
+	int code;
 
 	hold_init(o, &h, 1 + grace_waits(o));
-	if (list_at(moves, 0) != NULL)
-		code = spread_run(s, &h, moves, failure);
+	hold_claim(o, &h);
+	code = spread_run(s, &h, moves, failure);
 	n = code == 0 ? cib_node_named(o->state.cib, field_text(o->report, "node", "")) : NULL;
 	if (n != NULL && waits)
 		code = clients_disconnect(o, n, o->report);
 	code = hold_end(o, &h, code);
-	return code != 0 ? code : await(o, have_moved, moves, failure);
+	return code != 0 ? code : await(o, has_no_address, NULL, failure);
 }
 
 int addresses_empty(struct operation *o)

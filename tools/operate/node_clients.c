@@ -152,12 +152,13 @@ static int channels_note(void *clients, struct slice key, uint32_t flags, struct
 {
 	struct cursor record = cursor_of(data.p, data.len);
 	struct samba_channel channel;
+	struct node_clients *c = clients;
 	struct node_client *client;
 
 	(void)key;
 	(void)flags;
 	while (samba_channel_next(&record, &channel))
-		if ((client = client_of(clients, &channel.process, false)) != NULL &&
+		if ((client = client_of(c, &channel.process, is_gentle(c->o))) != NULL &&
 		    !client->is_kept &&
 		    client->channel.process.unique_id == channel.process.unique_id)
 			client->channel = channel;
@@ -258,28 +259,26 @@ static bool kept_read(struct node_clients *c, struct cotdb *h, struct verdict *w
 	return true;
 }
 
-/* Samba leaves the entries of a crashed process in its records. Returns whether a client is left that is not kept. */
-static bool others_drop(struct node_clients *c, struct cotdb *h)
+/* Samba leaves the entries of a crashed process in its records. A client that is not kept cannot be held, and may open a
+ * file at any moment; so with --gentle it always counts. */
+static void others_drop(struct node_clients *c, struct cotdb *h)
 {
 	const size_t n = c->n;
-	bool has_other = false;
 	char key[16];
 
 	c->n = 0;
 	for (size_t i = 0; i < n; i++) {
 		struct node_client *client = c->list[i];
 
-		if (client->is_kept || (node_client_loses(client) &&
+		if (client->is_kept || ((is_gentle(c->o) || node_client_loses(client)) &&
 					ask_process_exists(h, &client->channel.process) != 0)) {
 			c->list[c->n++] = client;
-			has_other |= !client->is_kept;
 			continue;
 		}
 		(void)snprintf(key, sizeof(key), "%d", (int)client->channel.process.pid);
 		(void)xmlHashRemoveEntry(c->by_pid, BAD_CAST key, NULL);
 		client_free(client);
 	}
-	return has_other;
 }
 
 static struct tool tool_brief(const struct operation *o)
@@ -305,11 +304,13 @@ bool node_clients_read(struct node_clients *c, struct verdict *why)
 		is_known = kept_read(c, h, why) &&
 			   database_read(&t, status, "locking.tdb", c->pnn, opens_note, c, why) &&
 			   database_read(&t, status, "brlock.tdb", c->pnn, locks_note, c, why);
-	if (is_known)
+	if (is_known && !c->only_quiet)
+		is_known = database_read(&t, status, "smbXsrv_session_global.tdb", c->pnn,
+					 channels_note, c, why);
+	if (is_known) {
 		opens_sort(c);
-	if (is_known && others_drop(c, h)) /* only for their names */
-		(void)database_read(&t, status, "smbXsrv_session_global.tdb", c->pnn, channels_note,
-				    c, &(struct verdict){ .why = "" });
+		others_drop(c, h);
+	}
 	cotdb_close(h);
 	json_object_put(status);
 	return is_known;

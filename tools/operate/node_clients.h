@@ -26,7 +26,8 @@ struct node_client {
 struct node_clients {
 	struct operation *o;
 	uint32_t pnn;
-	struct node_client **list; /* those that are kept, or would lose something */
+	struct node_client *
+	    *list; /* those that are kept, or would lose something; with --gentle, all */
 	size_t n;
 	uint64_t n_kept; /* connections; the list may lack some */
 	xmlHashTable *by_pid;

@@ -25,6 +25,8 @@ void clients_report_forecast(struct operation *o, const struct transition *f);
 /* The printed lines for the report's "clients"; the caller's to put */
 json *clients_describe(json *clients);
 
+/* Prints what the nodes have found in smb.conf that ends kept connections */
+void keeping_remarks_print(struct operation *o);
 /* Sets the "user" of each element of the list from its "uid" */
 void users_add(json *list);
 

@@ -435,9 +435,8 @@ static int vacate_prepare(struct operation *o, const struct cib_node *n, struct 
 
 	ban_init(o, n, &ban);
 	code = hold_end(o, &ban, moves_steer(o, n, &ban, h));
-	if (code != 0 || xmlChildElementCount(h->constraints) == 0)
-		return code;
-	return others_judge(o, h, step, true);
+	hold_claim(o, h);
+	return code != 0 ? code : others_judge(o, h, step, true);
 }
 
 /* Unless clients have to be spared, the ban may move what a preference could not */
@@ -466,8 +465,7 @@ static int node_empty(struct operation *o, const struct cib_node *n, struct hold
 	char *failure = text_format("cannot empty %s", name);
 	int code = moves_check_gentle(o, n);
 
-	if (code == 0 && (code = vacate_prepare(o, n, h, step)) == 0 &&
-	    xmlChildElementCount(h->constraints) > 0)
+	if (code == 0 && (code = vacate_prepare(o, n, h, step)) == 0)
 		code = hold_begin(o, h);
 	if (code == 0) {
 		say(o, "%s: emptying", name);

@@ -93,6 +93,7 @@ void moves_announce(struct operation *o)
 	if (restart_empties(o)) {
 		say(o, "A node's addresses move first, and are spread again at the end.");
 		disconnect_announce(o);
+		keeping_remarks_print(o);
 	} else if (field_count(last, "addresses") > 0 && servers_count(o, NULL) > 1) {
 		bool has_detour =
 		    field_count(first, "addresses") > 0 && servers_count(o, pending) == 0;
@@ -190,17 +191,29 @@ static void places_print(const struct operation *o, const struct cib_node *n)
 	json_object_put(addresses);
 }
 
+static int rest_await(struct operation *o)
+{
+	return await(o, is_settled, NULL, "the nodes are restarted, but Pacemaker is still busy");
+}
+
+/* All nodes have been restarted, so a failure here is only noted */
+static int moves_balance(struct operation *o)
+{
+	moves_note(o);
+	if (addresses_balance_gently(o, add_list(o->report, "balance")) == 0)
+		return 0;
+	say(o, "Note: %s.", o->t->failure->text);
+	return rest_await(o);
+}
+
 int moves_conclude(struct operation *o)
 {
-	int code =
-	    await(o, is_settled, NULL, "the nodes are restarted, but Pacemaker is still busy");
+	int code = rest_await(o);
 	struct spread s;
 
+	if (code == 0 && restart_empties(o) && field_count(o->report, "nodes") > 0)
+		code = moves_balance(o);
 	if (code != 0)
-		return code;
-	moves_note(o);
-	if (restart_empties(o) &&
-	    (code = addresses_balance_gently(o, add_list(o->report, "balance"))) != 0)
 		return code;
 	moves_note(o);
 	FOR_EACH_MEMBER_NODE (n, o->state.cib) {

@@ -216,6 +216,7 @@ static bool *refusal_of(const struct spread *s, const struct unit *u, size_t nod
 
 void spread_spare(struct spread *s)
 {
+	s->spares_clients = true;
 	FOR_EACH_PRIMITIVE (p, s->cib) {
 		const struct unit *u = s->unit_of[p - s->cib->primitives];
 

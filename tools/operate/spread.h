@@ -28,6 +28,7 @@ struct spread {
 	long *load;
 	bool *is_server;  /* by node: it may give and take addresses */
 	bool *is_refused; /* by unit and node */
+	bool spares_clients;
 
 	/* Set only by spread_vacate() */
 	const struct cib_node *leaving;
@@ -45,7 +46,8 @@ bool spread_is_even(const struct spread *s);
 void spread_spare(struct spread *s);
 /* Plans the moves that make the spread even. */
 int spread_plan(struct spread *s);
-/* Plans only the moves off a node that the hold bans; without one, they have to last by themselves. They avoid the nodes that are named in pending, if they can. */
+/* Plans only the moves off a node that the hold bans; without one, they have to last by themselves. They avoid the nodes
+ * that are named in pending, if they can. */
 int spread_vacate(struct spread *s, const struct cib_node *n, const struct hold *ban,
 		  json *pending);
 /* Adds a constraint for each planned move. */

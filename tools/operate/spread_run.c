@@ -45,9 +45,11 @@ void spread_print(const struct spread *s, json *moves)
 		    field_text(move, "from", "?"), field_text(move, "to", "?"), text);
 		free(text);
 		companions_print(s, p, move);
-		if (!count.are_kept)
+		if (!count.are_kept && !s->spares_clients)
 			json_object_array_add(addresses, json_object_new_string(address_of(p)));
 	}
+	if (list_at(moves, 0) != NULL)
+		keeping_remarks_print(s->o);
 	if (json_object_array_length(addresses) > 0)
 		clients_report(s->o, NULL, addresses);
 	json_object_put(addresses);
@@ -90,11 +92,26 @@ static int moves_prepare(const struct spread *s, struct hold *h)
 	return code;
 }
 
+/* The admin may have taken long to answer */
+static int gentleness_check(const struct spread *s)
+{
+	picture_end(&s->o->state.picture);
+	FOR_EACH_PRIMITIVE (p, s->cib)
+		if (is_service_address(&s->o->state, p) && unit_moving(s, p) != NULL &&
+		    move_resets(connections_of(s->o, p)))
+			return tool_fail(
+			    s->o->t, TOOL_EXIT_FAILED,
+			    "no address was moved: a move of %s would now reset a connection",
+			    address_of(p));
+	return 0;
+}
+
 int spread_run(const struct spread *s, struct hold *h, json *moves, const char *failure)
 {
 	int code = moves_prepare(s, h);
 
-	if (code != 0 || (code = hold_begin(s->o, h)) != 0)
+	if (code != 0 || (is_gentle(s->o) && (code = gentleness_check(s)) != 0) ||
+	    (code = hold_begin(s->o, h)) != 0)
 		return code;
 	return await(s->o, have_moved, moves, failure);
 }

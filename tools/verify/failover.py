@@ -29,8 +29,8 @@ RETRY_FIX = "Check Pacemaker with crm_mon -1, and run verify again."
 
 def address_choose(job: Job) -> dict | None:
     """Of the addresses on other nodes, the one that disturbs the fewest clients. An own address comes last, because the
-    connection to it may start from that address too, and then is not reset. The proof that connections stay needs
-    one with a client."""
+    connection to it may start from that address too, and then is not reset. With two nodes, the proof that
+    connections stay needs one with a client."""
     movable = [one for one in job.status.get("addresses", []) if one["resource"]]
     if job.address is not None:
         try:
@@ -40,8 +40,9 @@ def address_choose(job: Job) -> dict | None:
             raise Error(f"verify: Pacemaker has no service address '{job.address}'; see cotdb addresses",
                         EXIT_USAGE) from None
     own = next((node["pnn"] for node in job.status["nodes"] if node["is_self"]), None)
+    needs_client = keeping.is_on(job) and sum(node["role"] == "server" for node in job.nodes) < 3
     return min(movable, default=None, key=lambda one: (
-        keeping.is_on(job) and not one["connections"], (one["node"] or {}).get("pnn") == own, one["connections"]))
+        needs_client and not one["connections"], (one["node"] or {}).get("pnn") == own, one["connections"]))
 
 
 class Writer:

@@ -224,7 +224,10 @@ void conns_ended(struct conns *s, uint64_t owner, const struct ctdb_connection *
 	}
 	conns_note_end(s, x);
 	conns_queue_change(s, CONN_CHANGE_ENDED, x->place, x);
-	conn_forget(s, x);
+	if (x->keeping != CONN_NOT_KEPT) /* the network may not let smbd's FIN pass */
+		conns_give_up(s, x);
+	else
+		conn_forget(s, x);
 }
 
 void conns_passed(struct conns *s, uint64_t owner, const struct ctdb_connection *c)
@@ -379,7 +382,7 @@ static void take_open(struct conns *s, uint32_t from, struct conn *x)
 
 	conn_set(s, x, CONN_OPEN, from, 0);
 	if (keeper != 0)
-		s->ops->superseded(s->world, keeper, &x->place->ip);
+		s->ops->superseded(s->world, keeper, x->place);
 	/* A late report from the previous holder */
 	if (is_holder(s, x->place) && x->place->is_tickling && !conn_outlives_move(s, x))
 		conns_make_old(s, x);

@@ -53,7 +53,7 @@ struct conn_ops {
 	/* The connection has another state, node, process or next hop. It is old before it is forgotten. */
 	void (*changed)(void *world, const struct conn *x);
 	/* That process's kept connection is dead, because its client has connected from the same port to another node */
-	void (*superseded)(void *world, uint64_t owner, const struct ctdb_address *ip);
+	void (*superseded)(void *world, uint64_t owner, const struct conn_place *p);
 };
 
 #define CONN_MESSAGE_MAX (32U << 10)

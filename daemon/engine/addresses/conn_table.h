@@ -65,7 +65,7 @@ struct conn_place {
 	uint32_t arrivals; /* how often another node has reported its arrival */
 	struct {	   /* for kept.c */
 		bool has_any;
-		uint32_t proved_arrivals, nowhere_s;
+		uint32_t proved_arrivals, nowhere_s, unforwarded_s;
 		uint32_t broken, ended, ended_s; /* connections that no event has reported yet */
 		uint32_t ended_pnn;
 	} kept;

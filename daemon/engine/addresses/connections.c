@@ -56,11 +56,11 @@ static void world_changed(void *world, const struct conn *x)
 	forwarding_route(&s->forwarding, x);
 }
 
-static void world_superseded(void *world, uint64_t owner, const struct ctdb_address *ip)
+static void world_superseded(void *world, uint64_t owner, const struct conn_place *p)
 {
 	struct connections *s = world;
 
-	addresses_release(s->clients->engine, owner, ip);
+	kept_superseded(&s->kept, owner, p);
 }
 
 static bool world_is_service_address(void *world, const struct ctdb_address *ip)
@@ -105,11 +105,22 @@ static const struct conn_ops world_ops = {
 	.superseded = world_superseded,
 };
 
+static void gathered(void *data);
+
+static void flush_soon(struct connections *s)
+{
+	if (!s->has_timer)
+		s->has_timer = loop_timer_add(s->clients->engine->loop, GATHER_MS, s, gathered,
+					      &s->timer) == 0;
+}
+
 static void flush(struct connections *s)
 {
 	kept_settle(&s->kept);
 	forwarding_flush(&s->forwarding);
 	conns_flush(s->conns);
+	if (s->conns->delays_tickle)
+		flush_soon(s);
 }
 
 static void gathered(void *data)
@@ -124,9 +135,8 @@ static void gathered(void *data)
 static void changed(struct connections *s)
 {
 	kept_settle(&s->kept);
-	if (!s->has_timer && (conns_has_news(s->conns) || s->forwarding.has_news))
-		s->has_timer = loop_timer_add(s->clients->engine->loop, GATHER_MS, s, gathered,
-					      &s->timer) == 0;
+	if (conns_has_news(s->conns) || s->forwarding.has_news)
+		flush_soon(s);
 }
 
 static void tickled(void *data, const struct ctdb_address *ip)

@@ -8,10 +8,12 @@
 #include "daemon/common/log.h"
 #include "daemon/engine/children/helpers.h"
 #include "daemon/engine/clients/client_private.h"
+#include "lib/monotonic.h"
 
 #define ORDER_BYTES (1 + ctdb_connection_SIZE + 4 + ctdb_address_SIZE)
 #define PLACE_BYTES (2 * ctdb_address_SIZE + 4 + KERNEL_NAME_SIZE + 4 + 1)
 #define RIVAL_S	    3U
+#define DELAY_MS    300U
 
 static void orders_send(struct forwarding *f)
 {
@@ -135,9 +137,12 @@ int forwarding_take_state(struct forwarding *f, struct cursor *c)
 /* A client answers one tickle in 500 ms. If that answer were forwarded or dropped, it would reconnect that much later. */
 static void tickles_delay(struct forwarding *f)
 {
-	if (f->conns->needs_tickle && f->tickle_after == 0)
+	if (f->conns->needs_tickle && f->tickle_after == 0) {
 		f->tickle_after = f->asked + f->has_news;
-	if (!f->is_ready || (int32_t)(f->answered - f->tickle_after) >= 0)
+		f->tickle_due_ms = monotonic_ms() + DELAY_MS;
+	}
+	if (!f->is_ready || (int32_t)(f->answered - f->tickle_after) >= 0 ||
+	    monotonic_ms() >= f->tickle_due_ms)
 		f->tickle_after = 0;
 	f->conns->delays_tickle = f->tickle_after != 0;
 }

@@ -11,8 +11,11 @@
 #include "daemon/common/log.h"
 #include "daemon/engine/controls/control.h"
 
-/* A client whose ARP cache has this node would otherwise go on using an address that Pacemaker has stopped */
-#define NOWHERE_S 10U
+/* A client whose ARP cache has this node would otherwise go on using an address that Pacemaker has stopped. This is in
+ * addition to hang_timeout, for which the holder's engine may be silent. */
+#define NOWHERE_S 5U
+/* A holder's new engine may report the address before its next hop, while the previous cotdb-forward still forwards */
+#define UNFORWARDED_S 2U
 /* Less than SERVING_GRACE_MS, so it is over when such a fault moves the address */
 #define FAULT_S 10U
 /* How much later than its processes' ends the CIB may show that smbd has stopped */
@@ -136,18 +139,19 @@ static bool may_stay(const struct kept *k, const struct conn_place *p, char why[
 	if (!kept_forwards(k, p, k->conns->self, why) || !serves(k, a, why))
 		return false;
 	if (p->holder != CONN_NO_NODE)
-		return kept_forwards(k, p, p->holder, why);
-	return p->kept.nowhere_s < NOWHERE_S || refuse(why, "no node has taken the address");
+		return p->kept.unforwarded_s < UNFORWARDED_S || kept_forwards(k, p, p->holder, why);
+	return p->kept.nowhere_s <
+		   k->engine->options->number[OPTION_hang_timeout] / 1000 + NOWHERE_S ||
+	       refuse(why, "no node has taken the address");
 }
 
 /* ---- giving up ---- */
 
-static struct conn *kept_find(const struct kept *k, const struct ctdb_connection *c)
+static struct conn *known_find(const struct kept *k, const struct ctdb_connection *c)
 {
 	struct conn_place *p = conn_place_find(&k->conns->table, &c->dst, false);
-	struct conn *x = p != NULL ? conn_find(&k->conns->table, p, c) : NULL;
 
-	return x != NULL && x->keeping != CONN_NOT_KEPT ? x : NULL;
+	return p != NULL ? conn_find(&k->conns->table, p, c) : NULL;
 }
 
 /* The next kept connection of that client to the address; NULL: there is none */
@@ -157,9 +161,9 @@ static struct conn *kept_of(const struct kept *k, uint64_t client, const struct 
 	const struct ctdb_connection *c;
 
 	for (size_t i = 0; cl != NULL && (c = client_tcp_at(cl, i)) != NULL; i++) {
-		struct conn *x = ctdb_address_same_ip(&c->dst, ip) ? kept_find(k, c) : NULL;
+		struct conn *x = ctdb_address_same_ip(&c->dst, ip) ? known_find(k, c) : NULL;
 
-		if (x != NULL && x->owner == client)
+		if (x != NULL && x->keeping != CONN_NOT_KEPT && x->owner == client)
 			return x;
 	}
 	return NULL;
@@ -223,6 +227,13 @@ void kept_node_gone(struct kept *k, uint32_t pnn, uint64_t boot_id)
 			n += x->from == pnn && conn_is_kept(k->conns, x);
 		reset_report(k, p, pnn, boot_id, n, "that node has stopped, or is lost");
 	}
+}
+
+void kept_superseded(struct kept *k, uint64_t client, const struct conn_place *p)
+{
+	addresses_release(k->engine, client, &p->ip);
+	reset_report(k, p, k->conns->self, 0, 1,
+		     "its client has connected from the same port again");
 }
 
 /* Its packets would not pass an interface of both nodes, or would come from one's own address */
@@ -295,8 +306,11 @@ void kept_second(struct kept *k)
 	k->fault_s = fault_of(&b->own.tests) != NULL ? k->fault_s + 1 : 0;
 	LIST_EACH (p, &k->conns->table.places, link) {
 		bool is_nowhere = p->holder == CONN_NO_NODE && !b->awaits_fencing;
+		bool is_unforwarded =
+		    p->holder != CONN_NO_NODE && conn_next_hop(p, p->holder) == NULL;
 
 		p->kept.nowhere_s = is_nowhere ? p->kept.nowhere_s + 1 : 0;
+		p->kept.unforwarded_s = is_unforwarded ? p->kept.unforwarded_s + 1 : 0;
 		reset_report(k, p, e->pnn, 0, p->kept.broken,
 			     "no answer from the client came through the new node within 3 s");
 		p->kept.broken = 0;
@@ -313,7 +327,12 @@ int kept_take_verdicts(struct kept *k, struct cursor *c)
 
 		if (cursor_u8(c, &verdict) || ctdb_connection_decode(c, &t))
 			return -EBADMSG;
-		if ((x = kept_find(k, &t)) == NULL)
+		if ((x = known_find(k, &t)) == NULL)
+			continue;
+		if (verdict == FORWARD_STILL_QUIET &&
+		    x->keeping == CONN_NOT_KEPT) /* the address is back */
+			forwarding_order(k->forwarding, FORWARD_RESUME, x);
+		if (x->keeping == CONN_NOT_KEPT)
 			continue;
 		if (verdict == FORWARD_BROKEN)
 			x->place->kept.broken += give_up(k, x);

@@ -31,6 +31,8 @@ bool kept_is_possible(const struct kept *k, const struct book_address *a, uint32
 void kept_address_left(struct kept *k, const struct ctdb_address *ip);
 /* Before conns_node_gone() */
 void kept_node_gone(struct kept *k, uint32_t pnn, uint64_t boot_id);
+/* conn_ops.superseded */
+void kept_superseded(struct kept *k, uint64_t client, const struct conn_place *p);
 /* Gives up what can no longer be kept, and has the rest proved after each move */
 void kept_settle(struct kept *k);
 void kept_second(struct kept *k);

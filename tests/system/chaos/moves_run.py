@@ -131,7 +131,7 @@ class Moves(seeded.Run):
         """served: {node: the ports of its clients}"""
         rules, found = self.c.sh(k, "nft list ruleset"), []
         others = set().union(*(ports for node, ports in served.items() if node != k))
-        for name, wanted in ("own_ip", served[k]), ("others_ip", others), ("held_ip", set()):
+        for name, wanted in ("own_ip", served[k]), ("known_ip", others), ("others_ip", others), ("held_ip", set()):
             for text in re.findall(rf"(?s)(?:set|map) {name} \{{(.*?)\n\t\}}", rules) or [""]:
                 if (ports := set(map(int, re.findall(r"10\.77\.0\.254 \. (\d+) \.", text)))) != wanted:
                     found.append(f"{name} of node{k} has {sorted(ports)} instead of {sorted(wanted)}")

@@ -5,6 +5,7 @@ import json
 import os
 import select
 import socket
+import struct
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -18,7 +19,7 @@ import smb3     # of the sandbox, which smb.py knows the way to
 OPTIONS = "--token", "3000", "--param", "keep_connections=true"
 IPV4, IPV6 = smbd.ADDRESSES[0], "fd77::201"
 RESOURCES = {IPV4: "p_ip1", smbd.ADDRESSES[1]: "p_ip2", IPV6: "p_ip3"}
-FAR_MTU, ARP = 1280, 0x806
+FAR_MTU, ARP, BATCH = 1280, 0x806, 9
 PROOF_S = 4     # after a move, the old node has tested its connections
 ARP_SOCKET = f"""from socket import *
 send_fds(socket(fileno=0), [b"."], [socket(AF_PACKET, SOCK_DGRAM, htons({ARP})).detach()])"""
@@ -65,6 +66,12 @@ class Holder:
         smb.message_id += 1
         smb.socket.sendall(len(message).to_bytes(4, "big") + message)
         assert smb3.HEADER.unpack_from(smb.receive(int.from_bytes(smb.receive(4), "big")))[3] == smb3.PENDING
+
+    def open_pending(self, name: str) -> None:
+        path = name.encode("utf-16le")
+        self.send(smb3.CREATE, struct.pack("<HBBI16xIIIIIHHII", 57, 0, 0, smb3.IMPERSONATION, smb3.READ_AND_WRITE, 0,
+                                           smb3.SHARE_ALL, smb3.OPEN_IF, 0, smb3.HEADER.size + 56, len(path), 0, 0)
+                  + path)
 
     def works(self) -> bool:
         """Large packets in both directions"""

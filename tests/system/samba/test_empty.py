@@ -8,7 +8,7 @@ import threading
 
 import pytest
 
-from keeping import IPV4, OPTIONS, Holder, kept_on, move, resets, wait_keeping
+from keeping import BATCH, IPV4, OPTIONS, Holder, kept_on, move, resets, wait_keeping
 from link import where
 from operating import configuration, cotdb, engines, refusal, spread
 from smb import Samba, smbd
@@ -17,7 +17,7 @@ from test_other_ports import SERVER, from_outside, in_node
 import smb3
 
 SECOND = smbd.ADDRESSES[1]
-CHANGE_NOTIFY, DELETE_ON_CLOSE, BATCH, LIST = 15, 0x1000, 9, 1
+CHANGE_NOTIFY, DELETE_ON_CLOSE, LIST = 15, 0x1000, 1
 
 
 @pytest.fixture
@@ -54,10 +54,8 @@ def waiter(c):
     """Its open waits for an oplock that a client of node2 does not give up"""
     other = Holder(c, c.address(2), has_file=False)
     opened(other, "cached", oplock=BATCH)
-    client, name = Holder(c, IPV4, has_file=False), "cached".encode("utf-16le")
-    client.send(smb3.CREATE, struct.pack(
-        "<HBBI16xIIIIIHHII", 57, 0, 0, smb3.IMPERSONATION, smb3.READ_AND_WRITE, 0,
-        smb3.SHARE_ALL, smb3.OPEN_IF, 0, smb3.HEADER.size + 56, len(name), 0, 0) + name)
+    client = Holder(c, IPV4, has_file=False)
+    client.open_pending("cached")
     client.other = other
     return client
 
@@ -117,6 +115,7 @@ def test_only_clients_that_lose_nothing_are_ended(cluster):
     assert report["emptied"]["forced"] == 2 and report["emptied"]["is_empty"]
     wait_ended(c, holder, deleter)
     assert kept_on(c, 2, IPV4) == {} and direct.smb.echo() == OK
+    assert left(cotdb(c, 1, "addresses empty --gentle --grace 1s --yes", 1)["emptied"]) == [([], 0, False)]
 
 
 @pytest.mark.long
@@ -131,6 +130,7 @@ def test_questions_and_interrupts(cluster):
     opened(reader, "plain")
     plan = c.sh(1, "cotdb addresses empty --dry-run")
     assert f"Move {IPV4} from {c.name(1)} to {c.name(2)}, which keeps 1 connection." in plan and "after 120 s" in plan
+    assert cotdb(c, 1, f"addresses remove {IPV4} --dry-run")["clients"]["with_locks"] == 1
 
     command = c.start(1, "echo $$; exec cotdb addresses empty --yes")
     pid = command.stdout.readline()
@@ -141,9 +141,9 @@ def test_questions_and_interrupts(cluster):
     assert command.wait(60) == 1 and configuration(c) == before and holder.works()
 
     done = at_terminal("yes\\nno\\n")
-    assert done.returncode == 1 and "serves them on" in done.stdout and holder.works() and not reader.is_ended()
+    assert done.returncode == 1 and "keeps serving them" in done.stdout and holder.works() and not reader.is_ended()
     done = at_terminal("yes\\nyes\\n")
-    assert done.returncode == 0 and "2 reset by force" in done.stdout, done.stdout
+    assert done.returncode == 0 and "reset by force: 2" in done.stdout, done.stdout
     wait_ended(c, holder, reader)
     assert [SECOND in text for text in resets(c, 1)] == [True, False], "the client without a lock goes first"
 

@@ -6,14 +6,16 @@ import socket
 
 import pytest
 
-from keeping import (IPV4, IPV6, OPTIONS, PROOF_S, Holder, add_ipv6, arp_answers, arp_socket, far_sockets, kept_on,
-                     move, network, resets, row, sources_filtered, tables, wait_keeping)
+from keeping import (BATCH, IPV4, IPV6, OPTIONS, PROOF_S, Holder, add_ipv6, arp_answers, arp_socket, far_sockets,
+                     kept_on, move, network, resets, row, sources_filtered, tables, wait_keeping)
 from link import where
 from smb import Samba, smbd
-from smb2 import socket_outside
+from smb2 import OK, socket_outside
 from test_admission import configure, expect_throughout
+import smb3
 import test_serving
 
+READ_ATTRIBUTES = 0x80
 # As firewalld's: it tracks connections strictly, and is loaded after a flush
 FIREWALL = """nft -f - <<'END'
 flush ruleset
@@ -108,6 +110,9 @@ def test_engines_that_stop_or_die(cluster):
     move(c, IPV4, 2)
     c.sandbox("client", "ip", "neighbour", "flush", "all")
     late.sendall(b"\0")
+    with socket_outside(c) as new:
+        new.connect((IPV4, 445))
+        c.wait("the new node accepts", lambda: c.sh(2, f"ss -Htn state established dport :{new.getsockname()[1]}"), 10)
     late.setblocking(False)
     for _ in range(2):
         with pytest.raises(BlockingIOError):
@@ -154,8 +159,18 @@ def test_engines_that_stop_or_die(cluster):
 def test_lost_nodes(cluster):
     c = cluster(3)
     holder = kept_holder(c)
-    c.sandbox("fencing", "15")      # longer than an address may be nowhere without it
+    c.sandbox("fencing", "17")      # longer than an address may be nowhere without it
+
+    # The oplock break for this client is not acknowledged for as long, so TCP seldom repeats it
+    move(c, IPV4, 1)
+    busy = Holder(c, IPV4, has_file=False)
+    assert busy.smb.open("cached", smb3.SHARE_ALL, oplock=BATCH)[0] == OK
+    move(c, IPV4, 2)
+    expect_throughout(PROOF_S, lambda: not holder.is_ended())
+    rival = Holder(c, c.address(1), has_file=False)
+    assert rival.smb.open("cached", smb3.SHARE_ALL, access=READ_ATTRIBUTES)[0] == OK
     c.kill(2)
+    rival.open_pending("cached")
     c.wait("another node has the address", lambda: (row(c, 3, IPV4).get("node") or {}).get("name") in (
         c.name(1), c.name(3)), 90, 0.5)
     c.sandbox("fencing", "0")
@@ -163,7 +178,7 @@ def test_lost_nodes(cluster):
     wait_keeping(c, IPV4)
     move(c, IPV4, 2)
     expect_throughout(PROOF_S, lambda: not holder.is_ended())
-    assert holder.works() and holder.has_lock(3) and holder.server() == [1]
+    assert holder.works() and holder.has_lock(3) and holder.server() == busy.server() == [1]
     c.kill(1, hold=True)
     expect_reset(c, holder, "that node has stopped, or is lost")
 
@@ -207,8 +222,10 @@ def test_reset_in_doubt(cluster):
         c.wait("an event says why", lambda: any("the client runs on" in text for text in resets(c, 2)), 20, 0.5)
 
     holder = kept_holder(c)
-    c.standby(1, wait=True)
-    c.wait("the idle client is reset", holder.is_ended, 20)
+    expect_throughout(PROOF_S, lambda: not holder.is_ended())
+    with sources_filtered(c, 1, IPV4):      # so smbd's FIN does not arrive
+        c.standby(1, wait=True)
+        c.wait("the idle client is reset", holder.is_ended, 20)
     assert tables(c, 1) == [] and not row(c, 2, IPV4)["move_keeps"]
     c.wait("an event says why", lambda: any("has stopped" in text for text in resets(c, 2)), 20, 0.5)
     c.online(1, wait=True)

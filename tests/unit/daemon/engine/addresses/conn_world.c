@@ -79,11 +79,11 @@ static void world_changed(void *world, const struct conn *x)
 		n->routed_to = conn_is_routed(x) ? x->from : CONN_NO_NODE;
 }
 
-static void world_superseded(void *world, uint64_t owner, const struct ctdb_address *ip)
+static void world_superseded(void *world, uint64_t owner, const struct conn_place *p)
 {
 	struct node *n = world;
 
-	(void)ip;
+	(void)p;
 	n->superseded = owner;
 }
 

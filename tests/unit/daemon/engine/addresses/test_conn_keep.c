@@ -96,9 +96,11 @@ static void test_not_kept(void **state)
 {
 	(void)state;
 	left(0, IP);
-	expect_routed(CONN_NO_NODE);
+	arrive();
+	assert_int_equal(node[1].routed_to, CONN_NO_NODE);
 	came(1, IP);
 	expect_known(IP, "0 1 0");
+	expect_routed(CONN_NO_NODE);
 }
 
 static void test_late_connection(void **state)
@@ -134,7 +136,8 @@ static void test_closed(void **state)
 {
 	(void)state;
 	ended(0, 1, IP, ROUTED_PORT);
-	expect_known(IP, "0 0 0");
+	expect_known(IP, "0 1 0");
+	assert_int_equal(place(1)->kept.ended, 1);
 	expect_routed(CONN_NO_NODE);
 }
 
