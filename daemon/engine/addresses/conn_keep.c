@@ -67,6 +67,7 @@ static void hop_changed(struct conns *s, struct conn_place *p, uint32_t pnn)
 {
 	bool has_given_up = pnn != s->self && pnn != p->holder && hop_find(p, pnn) == NULL;
 
+	p->arrivals += pnn == p->holder && pnn != s->self;
 	LIST_EACH (x, &p->conns, link) {
 		if (x->state != CONN_OPEN || (x->from != pnn && pnn != s->self))
 			continue;

@@ -62,10 +62,11 @@ struct conn_place {
 	uint32_t quiet_s; /* since a connection last became old */
 	struct conn_hop *hops;
 	size_t hops_n;
-	uint32_t arrivals; /* how often another node has reported its arrival */
-	struct {	   /* for kept.c */
+	uint32_t
+	    arrivals; /* how often another node has reported its arrival, or as holder another next hop */
+	struct { /* for kept.c */
 		bool has_any;
-		uint32_t proved_arrivals, nowhere_s, unforwarded_s;
+		uint32_t proved_arrivals, nowhere_s;
 		uint32_t broken, ended, ended_s; /* connections that no event has reported yet */
 		uint32_t ended_pnn;
 	} kept;

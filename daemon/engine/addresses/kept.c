@@ -14,8 +14,6 @@
 /* A client whose ARP cache has this node would otherwise go on using an address that Pacemaker has stopped. This is in
  * addition to hang_timeout, for which the holder's engine may be silent. */
 #define NOWHERE_S 5U
-/* A holder's new engine may report the address before its next hop, while the previous cotdb-forward still forwards */
-#define UNFORWARDED_S 2U
 /* Less than SERVING_GRACE_MS, so it is over when such a fault moves the address */
 #define FAULT_S 10U
 /* How much later than its processes' ends the CIB may show that smbd has stopped */
@@ -138,8 +136,8 @@ static bool may_stay(const struct kept *k, const struct conn_place *p, char why[
 		return refuse(why, "%s has lost its link", name_of(k, k->conns->self));
 	if (!kept_forwards(k, p, k->conns->self, why) || !serves(k, a, why))
 		return false;
-	if (p->holder != CONN_NO_NODE)
-		return p->kept.unforwarded_s < UNFORWARDED_S || kept_forwards(k, p, p->holder, why);
+	if (p->holder != CONN_NO_NODE) /* the proof shows whether it forwards */
+		return true;
 	return p->kept.nowhere_s <
 		   k->engine->options->number[OPTION_hang_timeout] / 1000 + NOWHERE_S ||
 	       refuse(why, "no node has taken the address");
@@ -306,11 +304,8 @@ void kept_second(struct kept *k)
 	k->fault_s = fault_of(&b->own.tests) != NULL ? k->fault_s + 1 : 0;
 	LIST_EACH (p, &k->conns->table.places, link) {
 		bool is_nowhere = p->holder == CONN_NO_NODE && !b->awaits_fencing;
-		bool is_unforwarded =
-		    p->holder != CONN_NO_NODE && conn_next_hop(p, p->holder) == NULL;
 
 		p->kept.nowhere_s = is_nowhere ? p->kept.nowhere_s + 1 : 0;
-		p->kept.unforwarded_s = is_unforwarded ? p->kept.unforwarded_s + 1 : 0;
 		reset_report(k, p, e->pnn, 0, p->kept.broken,
 			     "no answer from the client came through the new node within 3 s");
 		p->kept.broken = 0;

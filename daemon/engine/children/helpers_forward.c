@@ -23,9 +23,10 @@ static void forward_ended(struct channel *ch)
 
 static void forward_restart(struct channel *ch, const char *why)
 {
-	log_warning("restarting cotdb-forward, which resets the connections that this node keeps "
-		    "or forwards | reason=%s",
-		    why);
+	log_warning(
+	    "restarting cotdb-forward, which may reset the connections that this node keeps "
+	    "or forwards | reason=%s",
+	    why);
 	channel_close(ch);
 	forward_ended(ch);
 }

@@ -13,13 +13,13 @@ from collections.abc import Iterator
 from harness import cotdb_status
 from link import where
 from smb import Samba, smbd
-from smb2 import OK, Connection, socket_outside
+from smb2 import DIRECTORY, OK, Connection, socket_outside
 import smb3     # of the sandbox, which smb.py knows the way to
 
 OPTIONS = "--token", "3000", "--param", "keep_connections=true"
 IPV4, IPV6 = smbd.ADDRESSES[0], "fd77::201"
 RESOURCES = {IPV4: "p_ip1", smbd.ADDRESSES[1]: "p_ip2", IPV6: "p_ip3"}
-FAR_MTU, ARP, BATCH = 1280, 0x806, 9
+FAR_MTU, ARP, CHANGE_NOTIFY, LIST = 1280, 0x806, 15, 1
 PROOF_S = 4     # after a move, the old node has tested its connections
 ARP_SOCKET = f"""from socket import *
 send_fds(socket(fileno=0), [b"."], [socket(AF_PACKET, SOCK_DGRAM, htons({ARP})).detach()])"""
@@ -72,6 +72,11 @@ class Holder:
         self.send(smb3.CREATE, struct.pack("<HBBI16xIIIIIHHII", 57, 0, 0, smb3.IMPERSONATION, smb3.READ_AND_WRITE, 0,
                                            smb3.SHARE_ALL, smb3.OPEN_IF, 0, smb3.HEADER.size + 56, len(path), 0, 0)
                   + path)
+
+    def watch(self, directory: str) -> None:
+        status, handle = self.smb.open(directory, smb3.SHARE_ALL, access=LIST, options=DIRECTORY)
+        assert status == OK
+        self.send(CHANGE_NOTIFY, struct.pack("<HHI16sI4x", 32, 0, 4096, handle, 1))
 
     def works(self) -> bool:
         """Large packets in both directions"""
@@ -159,6 +164,15 @@ def kept_on(c: Samba, k: int, address: str) -> dict[str, int]:
 def wait_keeping(c: Samba, *addresses: str) -> None:
     c.wait("a move would keep connections", lambda: all(
         row(c, k, address).get("move_keeps") for k in range(1, c.n + 1) for address in addresses), 60, 0.5)
+
+
+def begin(n: int, *options: str, addresses_on: int = 1) -> Samba:
+    """A test that calls this needs the fixture `cluster`, which ends the sandbox"""
+    c = Samba(n, *OPTIONS, *options).__enter__()
+    wait_keeping(c, *smbd.ADDRESSES)
+    for address in smbd.ADDRESSES:
+        move(c, address, addresses_on)
+    return c
 
 
 def move(c: Samba, address: str, k: int, at: int = 1) -> None:

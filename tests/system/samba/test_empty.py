@@ -3,34 +3,20 @@
 import concurrent.futures
 import contextlib
 import shlex
-import struct
 import threading
 
 import pytest
 
-from keeping import BATCH, IPV4, OPTIONS, Holder, kept_on, move, resets, wait_keeping
+from keeping import IPV4, LIST, Holder, begin, kept_on, resets
 from link import where
 from operating import configuration, cotdb, engines, refusal, spread
-from smb import Samba, smbd
+from smb import smbd
 from smb2 import DELETE, DIRECTORY, OK, Connection
 from test_other_ports import SERVER, from_outside, in_node
 import smb3
 
 SECOND = smbd.ADDRESSES[1]
-CHANGE_NOTIFY, DELETE_ON_CLOSE, LIST = 15, 0x1000, 1
-
-
-@pytest.fixture
-def cluster():
-    def make(n):
-        c = stack.enter_context(Samba(n, *OPTIONS))
-        wait_keeping(c, *smbd.ADDRESSES)
-        for address in smbd.ADDRESSES:
-            move(c, address, 1)
-        return c
-
-    with contextlib.ExitStack() as stack:
-        yield make
+DELETE_ON_CLOSE, BATCH = 0x1000, 9
 
 
 def opened(client, name, **how):
@@ -43,8 +29,7 @@ def browser(c):
     """As an idle Explorer: directories, a notify, and a pipe"""
     client = Holder(c, IPV4, has_file=False)
     opened(client, "", access=LIST, options=DIRECTORY)
-    handle = opened(client, "watched", access=LIST, options=DIRECTORY)
-    client.send(CHANGE_NOTIFY, struct.pack("<HHI16sI4x", 32, 0, 4096, handle, 1))
+    client.watch("watched")
     assert client.smb.tree_connect("IPC$") == OK
     opened(client, "srvsvc")
     return client
@@ -93,7 +78,7 @@ def contended(c, name, *nodes):
 
 
 def test_only_clients_that_lose_nothing_are_ended(cluster):
-    c = cluster(3)
+    c = begin(3)
     free = Holder(c, SECOND, has_file=False), browser(c)
     holder, deleter = Holder(c, IPV4), Holder(c, IPV4, has_file=False)
     opened(deleter, "doomed", access=DELETE, options=DIRECTORY | DELETE_ON_CLOSE)
@@ -125,7 +110,7 @@ def test_questions_and_interrupts(cluster):
         command = shlex.quote(f"cotdb addresses empty --grace 4s {options}")
         return c.run(1, f"printf '{answers}' | script -qec {command} /dev/null", 200)
 
-    c = cluster(2)
+    c = begin(2)
     before, holder, reader = configuration(c), Holder(c, IPV4), Holder(c, SECOND, has_file=False)
     opened(reader, "plain")
     plan = c.sh(1, "cotdb addresses empty --dry-run")
@@ -163,7 +148,7 @@ def test_questions_and_interrupts(cluster):
 @pytest.mark.long
 @pytest.mark.seconds(600)
 def test_balance_resets_nobody(cluster):
-    c = cluster(2)
+    c = begin(2)
     holders = [Holder(c, address) for address in smbd.ADDRESSES]
     with in_node(c, 1, SERVER), from_outside(IPV4, "2049"):
         with from_outside(SECOND, "2049"):
@@ -185,7 +170,7 @@ def test_balance_resets_nobody(cluster):
 @pytest.mark.long
 @pytest.mark.seconds(900)
 def test_rolling_restart(cluster):
-    c = cluster(3)
+    c = begin(3)
     before, holder = (configuration(c), engines(c)), Holder(c, IPV4)
     assert "--allow-outage" in refusal(c, 2, "rolling-restart --gentle --allow-outage --yes", 2)
     report = cotdb(c, 2, f"rolling-restart {c.name(1)} --gentle --grace 2s --yes", 1)

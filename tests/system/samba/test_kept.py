@@ -1,39 +1,26 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """With keep_connections, a connection stays with its smbd when its address moves, or is reset with an event that says
 why (doc/design/kept-connections.md)."""
-import contextlib
 import socket
 
 import pytest
 
-from keeping import (BATCH, IPV4, IPV6, OPTIONS, PROOF_S, Holder, add_ipv6, arp_answers, arp_socket, far_sockets,
+from keeping import (IPV4, IPV6, PROOF_S, Holder, add_ipv6, arp_answers, arp_socket, begin, far_sockets,
                      kept_on, move, network, resets, row, sources_filtered, tables, wait_keeping)
 from link import where
-from smb import Samba, smbd
+from smb import smbd
 from smb2 import OK, socket_outside
 from test_admission import configure, expect_throughout
 import smb3
 import test_serving
 
-READ_ATTRIBUTES = 0x80
+FORWARDER = "/usr/libexec/cotdb/cotdb-forward"
 # As firewalld's: it tracks connections strictly, and is loaded after a flush
 FIREWALL = """nft -f - <<'END'
 flush ruleset
 table inet wall { chain input { type filter hook input priority 10
     ct state established,related accept; ct state invalid drop; icmp type destination-unreachable drop; }; }
 END"""
-
-
-@pytest.fixture
-def cluster():
-    def make(n, *options):
-        c = stack.enter_context(Samba(n, *OPTIONS, *options))
-        wait_keeping(c, IPV4)
-        move(c, IPV4, 1)
-        return c
-
-    with contextlib.ExitStack() as stack:
-        yield make
 
 
 def kept_holder(c, on=1, address_on=2):
@@ -57,7 +44,7 @@ def answering_arp(c, address):
 
 
 def test_a_lock_stays_through_a_move(cluster):
-    c = cluster(2)
+    c = begin(2)
     holder = kept_holder(c)
     assert holder.has_lock(2) and kept_on(c, 2, IPV4) == {"node1": 1}
     assert Holder(c, IPV4).server() == [2] and answering_arp(c, IPV4) == [2]
@@ -73,7 +60,7 @@ def test_a_lock_stays_through_a_move(cluster):
 @pytest.mark.long
 @pytest.mark.seconds(600)
 def test_routed_clients_and_further_moves(cluster):
-    c = cluster(3)
+    c = begin(3)
     add_ipv6(c)
     far = far_sockets(c)
     wait_keeping(c, IPV4, IPV6)
@@ -97,7 +84,7 @@ def test_routed_clients_and_further_moves(cluster):
 @pytest.mark.long
 @pytest.mark.seconds(600)
 def test_engines_that_stop_or_die(cluster):
-    c = cluster(2, "--param", "hang_timeout=60s", "--param", "peer_timeout=60s", "--param", "state_timeout=90s")
+    c = begin(2, "--param", "hang_timeout=60s", "--param", "peer_timeout=60s", "--param", "state_timeout=90s")
     c.set_monitor("p_cotdb", "interval", "1h")
     c.set_monitor("p_smbd", "interval", "1h", wait=True)
 
@@ -157,20 +144,20 @@ def test_engines_that_stop_or_die(cluster):
 @pytest.mark.long
 @pytest.mark.seconds(600)
 def test_lost_nodes(cluster):
-    c = cluster(3)
+    c = begin(3)
     holder = kept_holder(c)
     c.sandbox("fencing", "17")      # longer than an address may be nowhere without it
 
-    # The oplock break for this client is not acknowledged for as long, so TCP seldom repeats it
+    # The answer to this notify is not acknowledged for as long, so TCP seldom repeats it
     move(c, IPV4, 1)
     busy = Holder(c, IPV4, has_file=False)
-    assert busy.smb.open("cached", smb3.SHARE_ALL, oplock=BATCH)[0] == OK
+    busy.watch("watched")
     move(c, IPV4, 2)
     expect_throughout(PROOF_S, lambda: not holder.is_ended())
     rival = Holder(c, c.address(1), has_file=False)
-    assert rival.smb.open("cached", smb3.SHARE_ALL, access=READ_ATTRIBUTES)[0] == OK
     c.kill(2)
-    rival.open_pending("cached")
+    assert rival.smb.open("watched\\new", smb3.SHARE_ALL)[0] == OK
+    c.wait("it is repeated", lambda: "backoff:" in c.sh(1, f"ss -Htni dport :{busy.port}"), 10, 0.5)
     c.wait("another node has the address", lambda: (row(c, 3, IPV4).get("node") or {}).get("name") in (
         c.name(1), c.name(3)), 90, 0.5)
     c.sandbox("fencing", "0")
@@ -186,7 +173,7 @@ def test_lost_nodes(cluster):
 @pytest.mark.long
 @pytest.mark.seconds(900)
 def test_reset_in_doubt(cluster):
-    c = cluster(2)
+    c = begin(2)
     before = [network(c, k).count("\n") - 2 for k in (1, 2)]
 
     holder = kept_holder(c)
@@ -196,8 +183,10 @@ def test_reset_in_doubt(cluster):
         expect_reset(c, holder, "no answer from the client")
 
     holder = kept_holder(c)
-    c.sh(2, "kill $(pidof cotdb-forward)")
-    expect_reset(c, holder, "does not forward")
+    expect_throughout(PROOF_S, lambda: not holder.is_ended())
+    c.sh(2, f"mount --bind /usr/bin/false {FORWARDER} && kill $(pgrep -x cotdb-forward)")
+    c.wait("its smbd ends", lambda: holder.is_ended() and not holder.has_lock(2), 20, 0.5)
+    c.sh(2, f"umount {FORWARDER}")
 
     holder = kept_holder(c)
     c.stop_resource("p_ip1")
@@ -242,7 +231,7 @@ def test_reset_in_doubt(cluster):
 @pytest.mark.long
 @pytest.mark.seconds(600)
 def test_faults_of_the_old_node(cluster):
-    c = cluster(2, "--param", "share_fault_delay=12s")
+    c = begin(2, "--param", "share_fault_delay=12s")
     holder = Holder(c, IPV4)
     configure(c, 1, "vfs objects = absent")
     c.wait("a node that admits nobody loses its address", lambda: where(c, IPV4) == [2], 60, 1)

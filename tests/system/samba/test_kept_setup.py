@@ -1,13 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """setup turns keep_connections on, check says where it cannot work, and verify proves it on the network."""
-import contextlib
 import json
 
 import pytest
 
-from keeping import IPV4, OPTIONS, Holder, move, sources_filtered, wait_keeping
+from keeping import IPV4, Holder, begin, sources_filtered, wait_keeping
 from operating import cotdb, engines
-from smb import Samba
 from verifying import account_write, found, verify
 import setting_up
 
@@ -56,21 +54,9 @@ def test_setup_and_check(cluster):
     assert "because a route moves with the address" in c.sh(1, "cotdb rolling-restart --dry-run", 120)
 
 
-@pytest.fixture
-def keeping_cluster():
-    def make(n):
-        c = stack.enter_context(Samba(n, *OPTIONS))
-        wait_keeping(c, IPV4)
-        account_write(c)
-        move(c, IPV4, 2)
-        return c
-
-    with contextlib.ExitStack() as stack:
-        yield make
-
-
-def test_verify_with_two_nodes(keeping_cluster):
-    c = keeping_cluster(2)
+def test_verify_with_two_nodes(cluster):
+    c = begin(2, addresses_on=2)
+    account_write(c)
     assert found(verify(c, MOVE)) == {"keeping-untested": []}
     holder = Holder(c, IPV4)
     report = verify(c, "share --failover --yes")
@@ -82,8 +68,9 @@ def test_verify_with_two_nodes(keeping_cluster):
     assert found(verify(c, MOVE)) == {"partly-kept": []} and stays.works()
 
 
-def test_verify_with_three_nodes(keeping_cluster):
-    c = keeping_cluster(3)
+def test_verify_with_three_nodes(cluster):
+    c = begin(3, addresses_on=2)
+    account_write(c)
     report = verify(c, MOVE)
     assert found(report) == {} and report["failover"]["to"] == c.name(3) and report["failover"]["kept_connections"] == 1
 
