@@ -37,15 +37,18 @@ static const struct family families[] = {
 };
 
 #define KEY	 "{ip} saddr . tcp sport . {ip} daddr . tcp dport"
+#define PASSES	 "meta pkttype host {ip} {ttl} > 0"
 #define KEY_TYPE "type {type} . inet_service . {type} . inet_service"
 
-static const char tables[] = "table netdev {table} { flags owner; chain forward {}; }\n"
-			     "table inet {table} { flags owner;\n"
-			     "set ports { type inet_service; elements = { 445 }; }\n"
-			     "chain divert { type filter hook prerouting priority 500; }\n"
-			     "chain restore { type filter hook input priority -500; }\n"
-			     "chain spare { type filter hook output priority -500; }\n"
-			     "}\n";
+/* The first rule of each chain lets nearly all packets pass, as cheaply as it can */
+static const char tables[] =
+    "table netdev {table} { flags owner; chain forward {}; }\n"
+    "table inet {table} { flags owner;\n"
+    "set ports { type inet_service; elements = { 445 }; }\n"
+    "chain divert { type filter hook prerouting priority 500; fib daddr type local accept; }\n"
+    "chain restore { type filter hook input priority -500; meta priority 0 accept; }\n"
+    "chain spare { type filter hook output priority -500; tcp flags & rst == 0 accept; }\n"
+    "}\n";
 
 /* A SYN is never forwarded. If it has the ports of a known connection, the client has lost that one, and what follows
  * belongs to the new one. `fwd` lowers the hop limit without checking it (nft_fwd_neigh_eval() of Linux), and two nodes
@@ -61,8 +64,9 @@ static const char forwarding[] =
     "tcp flags & syn == 0 " KEY " != @reused_{ip} fwd {ip} to " KEY
     " map @others_{ip} device meta iif\n"
     "}\n"
-    "chain forward {\n" KEY " @known_{ip} {ip} {ttl} > 0 goto forward_{ip}\n"
-    "{error} {ip} {ttl} > 0 fwd {ip} to {quote} map @errors_{ip} device meta iif\n"
+    "chain forward {\n" KEY " @known_{ip} " PASSES " goto forward_{ip}\n"
+    "meta protocol {ip} meta l4proto tcp accept\n"
+    "{error} " PASSES " fwd {ip} to {quote} map @errors_{ip} device meta iif\n"
     "}\n"
     "}\n";
 
@@ -81,7 +85,6 @@ static const char accepting[] =
     "map tags_{ip} { type {type} : classid; }\n"
     "map addresses_{ip} { type classid : {type}; }\n"
     "chain divert_{ip} {\n" KEY " @held_{ip} {ip} length > {ack} drop\n"
-    "fib daddr type local accept\n"
     "meta priority set {ip} daddr map @tags_{ip} {ip} daddr set {ip} daddr map @fixed_{ip} "
     "tcp dport set tcp dport ^ 0xffff\n"
     "}\n"
@@ -92,7 +95,7 @@ static const char accepting[] =
     "{ip} daddr set meta priority map @addresses_{ip} meta priority set 0 "
     "tcp dport set tcp dport ^ 0xffff\n"
     "}\n"
-    "chain spare { tcp flags & rst == rst {ip} saddr @unsettled_{ip} tcp sport @ports drop; }\n"
+    "chain spare { {ip} saddr @unsettled_{ip} tcp sport @ports drop; }\n"
     "}\n";
 
 static const char no_places[] = "flush set inet {table} unsettled_{ip}\n"
@@ -210,7 +213,7 @@ static void interface_hook(const struct place *p)
 		    script,
 		    "table netdev %s { flags owner; chain interface_%u { type filter hook "
 		    "ingress device \"%s\" priority 500; "
-		    "meta pkttype host goto forward; }; }\n",
+		    "goto forward; }; }\n",
 		    table, p->index, p->interface);
 }
 
