@@ -8,7 +8,7 @@
 
 enum kept_change {
 	KEPT_HOLD =
-	    1, /* "held", and within 0.3 s "quiet" or "served"; "served" after 3 s in any case */
+	    1, /* "held", and within 0.3 s "quiet" or "served"; "served" after 3 s, unless it is being ended */
 	KEPT_RESUME = 2, /* "served" */
 	KEPT_END_IF_QUIET =
 	    3, /* ends it if no byte has passed since it became "quiet"; else "served" */

@@ -11,8 +11,8 @@ enum forward_order {
 	FORWARD_FORGET,
 	FORWARD_OWN,   /* this process of this node serves it, also when the address is elsewhere */
 	FORWARD_OTHER, /* the node with this next hop serves it */
-	FORWARD_PROVE, /* FORWARD_BROKEN follows, unless the client answers within FORWARD_PROOF_MS */
-	FORWARD_HOLD, /* drop its requests. FORWARD_QUIET or FORWARD_RESUMED follows. */
+	FORWARD_PROVE, /* FORWARD_BROKEN follows, unless the client answers in time */
+	FORWARD_HOLD,  /* drop its requests. FORWARD_QUIET or FORWARD_RESUMED follows. */
 	FORWARD_RESUME,
 	FORWARD_CONFIRM, /* FORWARD_STILL_QUIET or FORWARD_RESUMED follows */
 };

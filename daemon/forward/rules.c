@@ -40,7 +40,7 @@ static const struct family families[] = {
 #define PASSES	 "meta pkttype host {ip} {ttl} > 0"
 #define KEY_TYPE "type {type} . inet_service . {type} . inet_service"
 
-/* The first rule of each chain lets nearly all packets pass, as cheaply as it can */
+/* The first rule of each base chain of inet lets nearly all packets pass, as cheaply as it can */
 static const char tables[] =
     "table netdev {table} { flags owner; chain forward {}; }\n"
     "table inet {table} { flags owner;\n"
@@ -84,7 +84,7 @@ static const char accepting[] =
     "map fixed_{ip} { type {type} : {type}; }\n"
     "map tags_{ip} { type {type} : classid; }\n"
     "map addresses_{ip} { type classid : {type}; }\n"
-    "chain divert_{ip} {\n" KEY " @held_{ip} {ip} length > {ack} drop\n"
+    "chain divert_{ip} {\n"
     "meta priority set {ip} daddr map @tags_{ip} {ip} daddr set {ip} daddr map @fixed_{ip} "
     "tcp dport set tcp dport ^ 0xffff\n"
     "}\n"
@@ -98,6 +98,12 @@ static const char accepting[] =
     "chain spare { {ip} saddr @unsettled_{ip} tcp sport @ports drop; }\n"
     "}\n";
 
+/* Added at the first hold, so that packets need not pass it before. It also holds if the address comes back. */
+static const char holding[] =
+    "table inet {table} { flags owner; chain hold_{ip} {\n"
+    "type filter hook prerouting priority 499;\n" KEY " @held_{ip} {ip} length > {ack} drop\n"
+    "}; }\n";
+
 static const char no_places[] = "flush set inet {table} unsettled_{ip}\n"
 				"flush map inet {table} fixed_{ip}\n"
 				"flush map inet {table} tags_{ip}\n"
@@ -105,6 +111,7 @@ static const char no_places[] = "flush set inet {table} unsettled_{ip}\n"
 
 static struct nft_ctx *nft;
 static char table[32];
+static bool has_holding;
 static GString *script;	    /* of the next commit */
 static GHashTable *hooked;  /* the indexes of the interfaces that have a chain */
 static GHashTable *watched; /* the members of the set `ports` */
@@ -159,6 +166,7 @@ bool rules_open(char error[FORWARD_ERROR_SIZE])
 {
 	(void)snprintf(table, sizeof(table), "cotdb_%d", (int)getpid());
 	script = g_string_new(NULL);
+	has_holding = false;
 	hooked = g_hash_table_new(NULL, NULL);
 	watched = g_hash_table_new(NULL, NULL);
 	nft = nft_ctx_new(NFT_CTX_DEFAULT);
@@ -285,5 +293,8 @@ void rules_hold(const struct flow *f, bool is_held)
 {
 	char key[KEY_SIZE];
 
+	if (!has_holding)
+		script_expand_both(holding);
+	has_holding = true;
 	element_change(is_held, "inet", "held", &f->c.dst, key_of(f, false, key), NULL);
 }

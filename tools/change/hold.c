@@ -89,9 +89,10 @@ void hold_add(struct hold *h, const char *resource, const char *node, const char
 	attr_add(e, "end", h->end);
 }
 
+/* It matches no node, because with symmetric-cluster=false even a score of 0 lets a resource run */
 void hold_claim(const struct operation *o, struct hold *h)
 {
-	hold_add(h, outermost(cib_cotdb(o->state.cib)), NULL, "0");
+	hold_add(h, outermost(cib_cotdb(o->state.cib)), "#none", "0");
 }
 
 void hold_drop_last(struct hold *h)

@@ -58,7 +58,7 @@ const char *keeping_obstacle(const struct cib *cib, const struct cib_primitive *
 		return "the address has lvs_support";
 	/* swn_service_add_or_update_interface(), source3/rpc_server/witness */
 	for (size_t i = 0; i < cib->n_primitives; i++)
-		if (cib_is_witness(&cib->primitives[i]))
+		if (cib_is_witness(&cib->primitives[i]) && !cib->primitives[i].is_stopped)
 			return "Samba's witness service tells its clients to reconnect";
 	return has_routes(cib, address) ? "a route moves with the address" : NULL;
 }

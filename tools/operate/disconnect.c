@@ -245,7 +245,7 @@ int clients_disconnect(struct operation *o, const struct cib_node *n, json *step
 	if (code == 0 && !is_empty(&e) && (code = force_confirm(&e)) == 0) {
 		w.end_ms = monotonic_ms() + o->t->timeout_ms;
 		code = wait_for(&w, force_poll, &e);
-		say(o, "%s: connections reset by force: %s", e.name,
+		say(o, "%s: clients reset by force: %s", e.name,
 		    field_text(e.report, "forced", "?"));
 	}
 	add_bool(e.report, "is_empty", is_empty(&e));

@@ -140,8 +140,8 @@ int addresses_empty(struct operation *o)
 		if (waits)
 			disconnect_announce(o);
 	}
-	if (code == 0 && !is_dry_run(o) &&
-	    ((!waits && list_at(moves, 0) == NULL) || (code = confirm(o)) == 0))
+	if (code == 0 && !is_dry_run(o) && (waits || list_at(moves, 0) != NULL) &&
+	    (code = confirm(o)) == 0)
 		code = plan_run(o, &s, moves, waits);
 	spread_end(&s);
 	if (code == 0 && !is_dry_run(o))

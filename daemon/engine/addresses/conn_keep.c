@@ -173,3 +173,11 @@ void conns_note_end(const struct conns *s, const struct conn *x)
 	p->kept.ended_pnn = x->from;
 	p->kept.ended_s = 0;
 }
+
+void conns_tickle_again(struct conns *s, const struct ctdb_address *ip)
+{
+	struct conn_place *p = conn_place_find(&s->table, ip, false);
+
+	if (p != NULL && p->holder == s->self)
+		s->needs_tickle = p->needs_tickle = true;
+}

@@ -85,6 +85,8 @@ void conns_removed(struct conns *s, const struct ctdb_connection *c);
 void conns_arrived(struct conns *s, const struct ctdb_address *ip, const char *interface);
 void conns_left(struct conns *s, const struct ctdb_address *ip);
 void conns_tickled(struct conns *s, const struct ctdb_address *ip);
+/* Instead of that, if the clients' answers may not have been reset */
+void conns_tickle_again(struct conns *s, const struct ctdb_address *ip);
 
 void conns_node_gone(struct conns *s, uint32_t pnn);
 void conns_node_back(struct conns *s, uint32_t pnn);

@@ -143,7 +143,10 @@ static void tickled(void *data, const struct ctdb_address *ip)
 {
 	struct connections *s = data;
 
-	conns_tickled(s->conns, ip);
+	if (s->forwarding.tickles_early)
+		conns_tickle_again(s->conns, ip);
+	else
+		conns_tickled(s->conns, ip);
 	changed(s);
 }
 

@@ -137,13 +137,18 @@ int forwarding_take_state(struct forwarding *f, struct cursor *c)
 /* A client answers one tickle in 500 ms. If that answer were forwarded or dropped, it would reconnect that much later. */
 static void tickles_delay(struct forwarding *f)
 {
+	bool is_awaited;
+
 	if (f->conns->needs_tickle && f->tickle_after == 0) {
 		f->tickle_after = f->asked + f->has_news;
 		f->tickle_due_ms = monotonic_ms() + DELAY_MS;
 	}
-	if (!f->is_ready || (int32_t)(f->answered - f->tickle_after) >= 0 ||
-	    monotonic_ms() >= f->tickle_due_ms)
+	is_awaited =
+	    f->is_ready && f->tickle_after != 0 && (int32_t)(f->answered - f->tickle_after) < 0;
+	if (!is_awaited || monotonic_ms() >= f->tickle_due_ms)
 		f->tickle_after = 0;
+	if (f->conns->needs_tickle)
+		f->tickles_early = is_awaited;
 	f->conns->delays_tickle = f->tickle_after != 0;
 }
 

@@ -20,8 +20,9 @@ struct forwarding {
 	uint32_t asked, answered;	/* numbers of IPC_FORWARD_SYNC */
 	uint32_t tickle_after;		/* the answer for which tickles wait; 0: none */
 	uint64_t tickle_due_ms;		/* or for this time */
-	bool has_news;			/* since the last IPC_FORWARD_SYNC */
-	struct writer orders, places;	/* what is to be sent; what was sent last */
+	bool tickles_early; /* the last ones began without that answer, and have to be repeated */
+	bool has_news;	    /* since the last IPC_FORWARD_SYNC */
+	struct writer orders, places; /* what is to be sent; what was sent last */
 	uint8_t order_bytes[IPC_MAX], place_bytes[IPC_MAX];
 };
 

@@ -307,7 +307,7 @@ void kept_second(struct kept *k)
 
 		p->kept.nowhere_s = is_nowhere ? p->kept.nowhere_s + 1 : 0;
 		reset_report(k, p, e->pnn, 0, p->kept.broken,
-			     "no answer from the client came through the new node within 3 s");
+			     "no answer from the client came through the new node in time");
 		p->kept.broken = 0;
 		ended_report(k, p);
 	}
@@ -324,8 +324,9 @@ int kept_take_verdicts(struct kept *k, struct cursor *c)
 			return -EBADMSG;
 		if ((x = known_find(k, &t)) == NULL)
 			continue;
+		/* The address has come back meanwhile */
 		if (verdict == FORWARD_STILL_QUIET &&
-		    x->keeping == CONN_NOT_KEPT) /* the address is back */
+		    (x->keeping == CONN_NOT_KEPT || x->keeping == CONN_KEPT))
 			forwarding_order(k->forwarding, FORWARD_RESUME, x);
 		if (x->keeping == CONN_NOT_KEPT)
 			continue;

@@ -129,6 +129,20 @@ def test_engines_that_stop_or_die(cluster):
     for k, pid in forwarders:
         c.sh(k, f"kill -CONT {pid}")
 
+    # The tickles outlast a cotdb-forward that is slow to let the kernel answer
+    move(c, IPV4, 1)
+    forwarder, lost = forwarders[1][1], Holder(c, IPV4)
+    c.wait("node2 knows it", lambda: f":{lost.port}" in c.sh(2, f"ctdb gettickles {IPV4}") and
+           f" {lost.port} " in c.sh(2, "nft list ruleset"), 10)
+    c.sh(2, f"kill -STOP {forwarder}")
+    move(c, IPV4, 2)
+    with sources_filtered(c, 1, IPV4):
+        c.sh(1, f"kill $(ss -Htnp dport :{lost.port} | grep -oP 'pid=\\K[0-9]+')")
+        expect_throughout(3, lambda: not lost.is_ended())
+        c.sh(2, f"kill -CONT {forwarder}")
+        c.wait("the idle client is reset", lost.is_ended, 10)
+    holder = kept_holder(c)
+
     c.sh(2, f"kill -KILL {engine}")
     assert holder.smb.call(0x0D, b"\4\0\0\0") == 0
     c.wait("node2 has a new engine", lambda: c.active_anew(2, engine), 30)
