@@ -82,7 +82,7 @@ class Lab(Cluster):
         setting_up.mount(self)
         self.sh(2, "cotdb setup --local --yes", 200)
         self.sh(1, command, 400)
-        if "persistent" in shares:      # this leaves what setup makes with an older Samba
+        if {"persistent", "through"} <= set(shares):      # this leaves what setup makes with an older Samba
             self.sh(1, "net conf delparm through 'continuous availability'")
         smbd.add_user(self.node(1))
         say(self.sh(1, "smbd -V").strip())
