@@ -19,6 +19,12 @@ static inline void add_number(json *to, const char *name, uint64_t n)
 	json_object_object_add(to, name, json_object_new_uint64(n));
 }
 
+/* UINT64_MAX means unknown, and becomes null */
+static inline void add_count(json *to, const char *name, uint64_t n)
+{
+	json_object_object_add(to, name, n != UINT64_MAX ? json_object_new_uint64(n) : NULL);
+}
+
 static inline void add_bool(json *to, const char *name, bool is_so)
 {
 	json_object_object_add(to, name, json_object_new_boolean(is_so));

@@ -146,6 +146,8 @@ bool is_settled(struct operation *o, const void *unused, struct verdict *v);
 
 /* The timeout for one question to Pacemaker or to the daemons */
 unsigned int answer_ms(const struct operation *o);
+/* A copy of o->t whose deadline is answer_ms() from now */
+struct tool tool_brief(const struct operation *o);
 bool pacemaker_read(const struct operation *o, struct cib **cib, char why[WHY_SIZE]);
 /* Merges attributes and children into the element that matches; fails if none does */
 bool pacemaker_modify(const struct operation *o, const char *xpath, xmlNode *change,
@@ -177,6 +179,9 @@ long cluster_state_epoch(const struct cluster_state *state);
 /* NULL: there is none */
 const struct cib_primitive *primitive_named(const struct cib *cib, const char *id);
 const struct cib_node *node_running(const struct cib *cib, const struct cib_primitive *p);
+/* NULL: it runs nowhere, or is no service address */
+const struct cib_node *address_node(const struct cluster_state *state,
+				    const struct cib_primitive *p);
 bool runs_smbd(const struct cib *cib, const struct cib_node *n);
 /* The connections of an address; UINT64_MAX: not known */
 struct connection_count {

@@ -83,6 +83,12 @@ const struct cib_node *node_running(const struct cib *cib, const struct cib_prim
 	return NULL;
 }
 
+const struct cib_node *address_node(const struct cluster_state *state,
+				    const struct cib_primitive *p)
+{
+	return is_service_address(state, p) ? node_running(state->cib, p) : NULL;
+}
+
 bool runs_smbd(const struct cib *cib, const struct cib_node *n)
 {
 	FOR_EACH_PRIMITIVE (p, cib)

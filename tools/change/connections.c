@@ -47,15 +47,10 @@ struct connection_count connections_of(struct operation *o, const struct cib_pri
 	return count;
 }
 
-static json *count_json(uint64_t n)
-{
-	return n != UINT64_MAX ? json_object_new_uint64(n) : NULL;
-}
-
 void connections_add(json *step, struct connection_count count)
 {
-	json_object_object_add(step, "connections", count_json(count.reported));
-	json_object_object_add(step, "other_connections", count_json(count.other));
+	add_count(step, "connections", count.reported);
+	add_count(step, "other_connections", count.other);
 }
 
 /* verb: what happens to the connections to other ports, with its space; "": the same */

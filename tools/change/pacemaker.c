@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 #include "lib/fd.h"
+#include "lib/monotonic.h"
 #include "tools/common/run.h"
 
 #define ANSWER_MIN_MS 5000U
@@ -21,6 +22,14 @@ unsigned int answer_ms(const struct operation *o)
 	if (o->answer_ms != 0)
 		return o->answer_ms;
 	return ms < ANSWER_MIN_MS ? ANSWER_MIN_MS : ms > ANSWER_MAX_MS ? ANSWER_MAX_MS : ms;
+}
+
+struct tool tool_brief(const struct operation *o)
+{
+	struct tool brief = *o->t;
+
+	brief.deadline_ms = monotonic_ms() + answer_ms(o);
+	return brief;
 }
 
 static bool cibadmin_change(unsigned int limit_ms, const char *const *argv, const char *input,

@@ -14,14 +14,12 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
-#include "lib/monotonic.h"
 #include "lib/text.h"
 #include "tools/common/service_address.h"
 #include "tools/cotdb/ask.h"
 #include "tools/cotdb/top/top.h"
 
-#define CLIENTS_MAX 100000U
-#define NAME_BYTES  200 /* of a share's directory, and of the path below it */
+#define NAME_BYTES 200 /* of a share's directory, and of the path below it */
 
 const char *smb_client_node(const struct operation *o, const struct smb_client *client)
 {
@@ -256,11 +254,10 @@ static bool clients_select(const struct operation *o, struct tool *t, struct cen
 bool census_take(const struct operation *o, struct census *c, struct verdict *why)
 {
 	bool is_known;
-	struct tool brief = *o->t;
+	struct tool brief = tool_brief(o);
 
 	c->clients = zeroed(CLIENTS_MAX, sizeof(struct smb_client *));
 	c->by_process = xmlHashCreate(1024);
-	brief.deadline_ms = monotonic_ms() + answer_ms(o);
 	if (ask_status(&brief, &c->status) != 0 || !field_bool(c->status, "is_active", false))
 		is_known = never(why, "cotdb is not active on this node");
 	else

@@ -7,6 +7,11 @@
 #include "operate.h"
 #include "tools/cotdb/ask_records.h"
 
+/* Clients that are counted, listed in JSON, and printed */
+#define CLIENTS_MAX 100000U
+#define LISTED_MAX  1000U
+#define PRINTED_MAX 20U
+
 /* A client's byte-range locks on one kind of handle */
 struct smb_locks {
 	uint64_t n;

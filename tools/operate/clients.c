@@ -14,9 +14,7 @@
 #include "tools/common/run.h"
 #include "tools/cotdb/top/top.h"
 
-#define LISTED_MAX  1000U
-#define PRINTED_MAX 20U
-#define USERS_MS    2000U
+#define USERS_MS 2000U
 
 /* ---- the report ---- */
 

@@ -14,10 +14,8 @@
 #include "lib/monotonic.h"
 #include "tools/cotdb/top/top.h"
 
-#define GRACE_MS    120000U
-#define LIST_AT_MS  3000U /* most clients are gone by then */
-#define LISTED_MAX  1000U
-#define PRINTED_MAX 20U
+#define GRACE_MS   120000U
+#define LIST_AT_MS 3000U /* most clients are gone by then */
 
 struct emptying {
 	struct node_clients clients;
@@ -195,7 +193,7 @@ static bool force_poll(void *emptying, struct verdict *v)
 	size_t n;
 
 	round_run(e);
-	if (e->clients.n_kept == 0 || interrupt_is_pending())
+	if (e->clients.n_kept_connections == 0 || interrupt_is_pending())
 		return true;
 	n = node_clients_change(&e->clients, KEPT_END, has_no_locks);
 	if (n == 0)

@@ -21,8 +21,7 @@ int moves_check_gentle(struct operation *o, const struct cib_node *n)
 		char *text;
 		int code;
 
-		if (!is_service_address(&o->state, p) || node_running(o->state.cib, p) != n ||
-		    !move_resets(connections_of(o, p)))
+		if (address_node(&o->state, p) != n || !move_resets(connections_of(o, p)))
 			continue;
 		text = move_text(connections_of(o, p));
 		code = tool_fail(
@@ -80,8 +79,7 @@ static int plan_make(struct spread *s, const struct cib_node *n)
 	int code = spread_vacate(s, n, NULL, NULL);
 
 	FOR_EACH_PRIMITIVE (p, s->cib)
-		if (code == 0 && is_service_address(&s->o->state, p) &&
-		    node_running(s->cib, p) == n && unit_moving(s, p) == NULL)
+		if (code == 0 && address_node(&s->o->state, p) == n && unit_moving(s, p) == NULL)
 			code = tool_fail(
 			    s->o->t, TOOL_EXIT_FAILED,
 			    "Pacemaker would not leave %s on another serving node; see cotdb "
@@ -95,8 +93,7 @@ static bool has_no_address(struct operation *o, const void *unused, struct verdi
 	if (!is_settled(o, unused, v))
 		return false;
 	FOR_EACH_PRIMITIVE (p, o->state.cib) {
-		const struct cib_node *n =
-		    is_service_address(&o->state, p) ? node_running(o->state.cib, p) : NULL;
+		const struct cib_node *n = address_node(&o->state, p);
 
 		if (n != NULL && field_is(o->report, "node", n->name))
 			return never(v, "%s has come to %s meanwhile; see cotdb health",

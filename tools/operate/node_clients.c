@@ -22,11 +22,10 @@
 #include "tools/common/run.h"
 #include "tools/cotdb/ask.h"
 
-#define CLIENTS_MAX 100000U
-#define OPENS_MAX   256U /* that are examined for one client */
-#define STAT_MS	    1000U
-#define HOLD_MS	    500U
-#define POLL_MS	    5U
+#define OPENS_MAX 256U /* that are examined for one client */
+#define STAT_MS	  1000U
+#define HOLD_MS	  500U
+#define POLL_MS	  5U
 
 /* One that may be of a directory */
 struct node_open {
@@ -240,7 +239,7 @@ static bool kept_read(struct node_clients *c, struct cotdb *h, struct verdict *w
 	}
 	if (kept == NULL)
 		return never(why, "its daemon does not answer, or is release 0.5 or older");
-	c->n_kept = field_number(kept, "count", 0);
+	c->n_kept_connections = field_number(kept, "count", 0);
 	FOR_EACH_IN (one, field(kept, "list")) {
 		const struct samba_process p = { (int32_t)field_number(one, "pid", 0), c->pnn, 0,
 						 0 };
@@ -279,14 +278,6 @@ static void others_drop(struct node_clients *c, struct cotdb *h)
 		(void)xmlHashRemoveEntry(c->by_pid, BAD_CAST key, NULL);
 		client_free(client);
 	}
-}
-
-static struct tool tool_brief(const struct operation *o)
-{
-	struct tool brief = *o->t;
-
-	brief.deadline_ms = monotonic_ms() + answer_ms(o);
-	return brief;
 }
 
 bool node_clients_read(struct node_clients *c, struct verdict *why)

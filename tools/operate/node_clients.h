@@ -29,7 +29,7 @@ struct node_clients {
 	struct node_client *
 	    *list; /* those that are kept, or would lose something; with --gentle, all */
 	size_t n;
-	uint64_t n_kept; /* connections; the list may lack some */
+	uint64_t n_kept_connections; /* the list may lack some */
 	xmlHashTable *by_pid;
 	bool only_quiet;
 };

@@ -87,8 +87,7 @@ static char *outage_of(struct operation *o, const struct transition *f, const st
 	if (!will_run_smbd(state->cib, f, NULL))
 		return text_copy("no other node would serve meanwhile");
 	FOR_EACH_PRIMITIVE (p, state->cib) {
-		if (is_service_address(state, p) && node_running(state->cib, p) != NULL &&
-		    !will_be_served(state->cib, f, p))
+		if (address_node(state, p) != NULL && !will_be_served(state->cib, f, p))
 			return text_format("no other node would serve %s meanwhile", address_of(p));
 		FOR_EACH_MEMBER_NODE (n, state->cib) {
 			if (is_service(p) && n != node && transition_has(f, "stop", p->id, n->name))
@@ -447,8 +446,7 @@ static bool is_vacated(struct operation *o, const void *step, struct verdict *v)
 	if (n == NULL || !is_settled(o, NULL, v))
 		return false;
 	FOR_EACH_PRIMITIVE (p, o->state.cib)
-		if (is_gentle(o) && is_service_address(&o->state, p) &&
-		    node_running(o->state.cib, p) == n)
+		if (is_gentle(o) && address_node(&o->state, p) == n)
 			return never(v, "Pacemaker leaves %s there; see its constraints",
 				     address_of(p));
 	return addresses_run(o, v);
@@ -567,7 +565,7 @@ int rolling_restart(struct operation *o)
 	    (code = plan_make(o, steps)) != 0)
 		return code;
 	FOR_EACH_PRIMITIVE (p, o->state.cib)
-		if (is_service_address(&o->state, p) && node_running(o->state.cib, p) != NULL)
+		if (address_node(&o->state, p) != NULL)
 			json_object_array_add(addresses, json_object_new_string(p->id));
 	if (is_dry_run(o) || (code = confirm(o)) != 0)
 		return code;

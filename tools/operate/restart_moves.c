@@ -59,24 +59,23 @@ static void other_connections_announce(struct operation *o, json *step)
 
 	json_object_object_add(step, "other_connections", counts);
 	FOR_EACH_PRIMITIVE (p, o->state.cib) {
-		uint64_t n;
+		struct connection_count count;
 
 		if (!is_service_address(&o->state, p) ||
 		    !list_has(field(step, "addresses"), address_of(p)))
 			continue;
-		n = connections_of(o, p).other;
-		if (restart_empties(o) && connections_of(o, p).why_not != NULL)
+		count = connections_of(o, p);
+		if (restart_empties(o) && count.why_not != NULL)
 			say(o, "A move of %s resets its connections, because %s.", address_of(p),
-			    connections_of(o, p).why_not);
-		json_object_object_add(counts, address_of(p),
-				       n != UINT64_MAX ? json_object_new_uint64(n) : NULL);
-		if (n == UINT64_MAX)
+			    count.why_not);
+		add_count(counts, address_of(p), count.other);
+		if (count.other == UINT64_MAX)
 			say(o,
 			    "%s has an unknown number of connections to ports other than smbd's.",
 			    address_of(p));
-		else if (n > 0)
+		else if (count.other > 0)
 			say(o, "%s has %" PRIu64 " connection%s to ports other than smbd's.",
-			    address_of(p), n, n == 1 ? "" : "s");
+			    address_of(p), count.other, count.other == 1 ? "" : "s");
 	}
 }
 
@@ -155,8 +154,7 @@ void moves_note(struct operation *o)
 		(void)add_list(o->report, "moves");
 	}
 	FOR_EACH_PRIMITIVE (p, o->state.cib) {
-		const struct cib_node *n =
-		    is_service_address(&o->state, p) ? node_running(o->state.cib, p) : NULL;
+		const struct cib_node *n = address_node(&o->state, p);
 		json *place, *move;
 
 		if (n == NULL)

@@ -103,7 +103,7 @@ static void addresses_read(struct spread *s)
 	size_t *primitives = zeroed(cib->n_primitives, sizeof(size_t)), n = 0;
 
 	FOR_EACH_PRIMITIVE (p, cib) {
-		if (!is_service_address(&s->o->state, p) || node_running(cib, p) == NULL)
+		if (address_node(&s->o->state, p) == NULL)
 			continue;
 		primitives[n] = (size_t)(p - cib->primitives);
 		running[n++] = address_describe(p);

@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include "lib/json_add.h"
 #include "lib/monotonic.h"
 #include "tools/cotdb/ask.h"
 #include "tools/cotdb/health/picture.h"
@@ -177,8 +178,7 @@ static void other_connections_add(const struct picture *picture, struct json_obj
 		const uint64_t n = is_nowhere ? 0 : picture_other_connections(picture, a);
 
 		if (json_object_is_type(a, json_type_object))
-			json_object_object_add(a, "other_connections",
-					       n != UINT64_MAX ? json_object_new_uint64(n) : NULL);
+			add_count(a, "other_connections", n);
 	}
 }
 
