@@ -74,7 +74,9 @@ libcore_a_SOURCES = \
 	daemon/core/replicas/floor.c daemon/core/replicas/floor.h \
 	daemon/core/replicas/commit_whole.c daemon/core/replicas/floor_absent.c daemon/core/replicas/floor_witness.c \
 	daemon/core/replicas/floor_table.c daemon/core/replicas/floor_write.c \
-	daemon/core/replicas/loss.c daemon/core/replicas/proof.c \
+	daemon/core/replicas/loss.c daemon/core/replicas/data_gate.c \
+	daemon/core/replicas/cold_start.c daemon/core/replicas/cold_start.h \
+	daemon/core/replicas/cold_start_await.c daemon/core/replicas/cold_start_floors.c \
 	daemon/core/replicas/choose.c daemon/core/replicas/choose.h daemon/core/replicas/choose_older.c \
 	daemon/core/replicas/commit.c \
 	daemon/core/replicas/commit_read.c \

@@ -82,7 +82,7 @@ static const struct part parts[] = {
 	  .tick = traverse_tick,
 	  .deadline = traverse_deadline,
 	  .free = traverse_free },
-	{ .gather = proof_forget, .state_in = proof_forget },
+	{ .gather = data_gate_forget, .state_in = data_gate_forget },
 	/* The choice of a version starts from its floor */
 	{ .promise = floor_promise,
 	  .activate = witness_activate,
@@ -249,8 +249,8 @@ bool parts_leader_may_yield(const struct core *c)
 bool parts_data_gate(struct core *c, bool are_others_open)
 {
 	if (!are_others_open)
-		proof_reset(c);
-	return are_others_open && proof_gate(c);
+		data_gate_reset(c);
+	return are_others_open && data_gate_is_open(c);
 }
 
 int parts_attach_status(const struct db *db)
@@ -280,7 +280,7 @@ static const struct mcast_kind mcast_kinds[] = {
 	[MCAST_BEGIN] = { false, mcast_begin_in },
 	[MCAST_FENCER] = { false, mcast_fencer_in },
 	[MCAST_FLOORS] = { true, db_floors_in },
-	[MCAST_WITNESS] = { true, proof_witness_in },
+	[MCAST_WITNESS] = { true, data_gate_witness_in },
 	[MCAST_LOSS] = { true, loss_in },
 };
 

@@ -320,7 +320,7 @@ bool vfloors_await_kept_out(struct sim *s)
 
 		if (e == NULL || !e->is_running || !vfloors_are_awaited(e))
 			continue;
-		m = view_member(e->core, node_set_first(&e->core->floors->awaited));
+		m = view_member(e->core, node_set_first(&e->core->floors->gate.awaited));
 		if (m != NULL && m->kept_out != REASON_NONE)
 			return true;
 	}

@@ -101,6 +101,7 @@ unit_tests += tests/unit/tools/test_supervisor_act
 # The core, with a mock of its core_ops
 core_tests =
 core_tests += tests/unit/daemon/core/test_choose
+core_tests += tests/unit/daemon/core/test_cold_start
 core_tests += tests/unit/daemon/core/test_commit
 core_tests += tests/unit/daemon/core/test_core
 core_tests += tests/unit/daemon/core/test_core_fencing

@@ -8,7 +8,7 @@
  *   fencing   what was active and is gone can write no more (fencing.c)
  *   link      a joiner has a link to each active member (link.c), or is kept out
  *   lock      the leader holds the recovery lock, and every joiner's try was refused (admission.c)
- *   data      the members know the floors of the persistent databases (replicas/proof.c)
+ *   data      the members know the floors of the persistent databases (replicas/data_gate.c)
  */
 #include <stdarg.h>
 #include <stdio.h>

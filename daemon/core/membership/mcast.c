@@ -35,7 +35,7 @@
  *   WIPE_VOTE    as VOTE
  *   FLOORS       u64 round, block table of floors, u32 n, n x (u64 checksum, u8 is_stored), as in STATE,
  *                block all members (floor_absent.c); as HISTORY
- *   WITNESS      u64 attempt, u8 is supported, block table: what the leader has read (proof.c)
+ *   WITNESS      u64 attempt, u8 is supported, block table: what the leader has read (data_gate.c)
  *   LOSS         u8 kind, u32 db (loss.c). In these two the view's name is XORed with LATER_MARK.
  *
  * Type 255 is taken by the engine, whose probes do not reach the core (cluster_probe.c).

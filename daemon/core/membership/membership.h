@@ -160,6 +160,9 @@ struct view {
 	uint64_t recover_ms; /* before that no new generation begins only for being asked for */
 };
 
+#define VIEW_EACH(m, view)                                                                         \
+	for (const struct member *m = (view)->member; m < (view)->member + (view)->n; m++)
+
 /* corosync has reported the group and the quorum for the same ring */
 static inline bool view_has_one_ring(const struct view *v)
 {
@@ -286,6 +289,9 @@ bool self_speaks(const struct core *c, uint32_t protocol);
 /* All members, but those that are kept out for their versions */
 bool view_speaks(const struct core *c, uint32_t protocol);
 bool plan_speaks(const struct core *c, uint32_t protocol); /* all that are in the plan */
+/* The highest version for which each of these two is true */
+uint32_t view_protocol(const struct view *v);
+uint32_t plan_protocol(const struct view *v);
 /* All members of the active generation, each of which finds the same */
 bool view_active_speak(const struct core *c, uint32_t protocol);
 

@@ -7,12 +7,19 @@ bool self_speaks(const struct core *c, uint32_t protocol)
 	return c->config.protocol == 0 || c->config.protocol >= protocol;
 }
 
+uint32_t view_protocol(const struct view *v)
+{
+	uint32_t protocol = UINT32_MAX;
+
+	VIEW_EACH (m, v)
+		if (m->is_compatible && m->protocol_max < protocol)
+			protocol = m->protocol_max;
+	return protocol;
+}
+
 bool view_speaks(const struct core *c, uint32_t protocol)
 {
-	for (size_t i = 0; i < c->view->n; i++)
-		if (c->view->member[i].is_compatible && c->view->member[i].protocol_max < protocol)
-			return false;
-	return true;
+	return view_protocol(c->view) >= protocol;
 }
 
 bool view_active_speak(const struct core *c, uint32_t protocol)
@@ -23,10 +30,17 @@ bool view_active_speak(const struct core *c, uint32_t protocol)
 	return true;
 }
 
+uint32_t plan_protocol(const struct view *v)
+{
+	uint32_t protocol = UINT32_MAX;
+
+	VIEW_EACH (m, v)
+		if (m->is_planned && m->protocol_max < protocol)
+			protocol = m->protocol_max;
+	return protocol;
+}
+
 bool plan_speaks(const struct core *c, uint32_t protocol)
 {
-	for (size_t i = 0; i < c->view->n; i++)
-		if (c->view->member[i].is_planned && c->view->member[i].protocol_max < protocol)
-			return false;
-	return true;
+	return plan_protocol(c->view) >= protocol;
 }

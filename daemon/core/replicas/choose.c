@@ -55,16 +55,13 @@ static size_t candidate_add(struct candidate *list, size_t n, const struct candi
 	return n;
 }
 
-uint32_t plan_newest(const struct core *c)
+uint32_t plan_newest(const struct view *v)
 {
 	uint32_t newest = 0;
 
-	for (size_t i = 0; i < c->view->n; i++) {
-		const struct member *m = &c->view->member[i];
-
+	VIEW_EACH (m, v)
 		if (m->is_planned && m->active_generation > newest)
 			newest = m->active_generation;
-	}
 	return newest;
 }
 
@@ -85,7 +82,7 @@ struct candidate candidate_of(const struct member *m, uint32_t db_id, uint32_t n
 static size_t candidates_find(const struct core *c, const struct db *db, bool with_kept_out,
 			      struct candidate *list)
 {
-	const uint32_t newest = plan_newest(c);
+	const uint32_t newest = plan_newest(c->view);
 	size_t n = 0;
 
 	for (size_t i = 0; i < c->view->n; i++) {
@@ -98,7 +95,7 @@ static size_t candidates_find(const struct core *c, const struct db *db, bool wi
 }
 
 /* An empty database has a floor after its first commit was settled as not stored. That commit must not come back. */
-static bool candidate_reaches(const struct core *c, const struct candidate *x,
+static bool candidate_reaches(const struct view *v, const struct candidate *x,
 			      const struct core_content *floor)
 {
 	const struct core_content *own = &x->content;
@@ -107,7 +104,7 @@ static bool candidate_reaches(const struct core *c, const struct candidate *x,
 	if (!content_is_named(floor))
 		return own->seq >= floor->seq;
 	/* Once the floor of an empty database has risen, its first records may have been stored */
-	if (content_is_none(own) && plan_speaks(c, PROTOCOL_UPKEEP))
+	if (content_is_none(own) && plan_protocol(v) >= PROTOCOL_UPKEEP)
 		return content_descends(own, x->past, floor);
 	if (floor->seq == 0 && own->seq != 0 && own->generation != 0 &&
 	    own->generation < floor->generation)
@@ -115,12 +112,12 @@ static bool candidate_reaches(const struct core *c, const struct candidate *x,
 	return content_is_same(own, floor) || content_covers(own, x->past, floor);
 }
 
-bool member_covers(const struct core *c, const struct member *m, const struct db *db,
+bool member_covers(const struct view *v, const struct member *m, uint32_t db_id,
 		   const struct core_content *floor)
 {
-	const struct candidate x = candidate_of(m, db->db_id, 0);
+	const struct candidate x = candidate_of(m, db_id, 0);
 
-	return !x.content.is_damaged && candidate_reaches(c, &x, floor);
+	return !x.content.is_damaged && candidate_reaches(v, &x, floor);
 }
 
 /* Removes the candidates that are below the floor */
@@ -136,7 +133,7 @@ static size_t candidates_prove(const struct core *c, struct candidate *list, siz
 		is_served |= x->is_served;
 	}
 	for (size_t i = 0; i < n; i++)
-		if (candidate_reaches(c, &list[i], &floor))
+		if (candidate_reaches(c->view, &list[i], &floor))
 			list[kept++] = list[i];
 	return kept;
 }
@@ -193,7 +190,7 @@ static struct core_checksum member_checksum(const struct member *m, const struct
  * a member that loses by it may still have the good replica. */
 static void choice_compare(const struct core *c, const struct db *db, struct choice *x)
 {
-	const uint32_t newest = plan_newest(c);
+	const uint32_t newest = plan_newest(c->view);
 	const uint64_t own = member_checksum(view_member(c, c->self), db, x).sum;
 	struct core_checksum *all = core_alloc(c->view->n * sizeof(*all));
 	size_t best = 0, own_evidence = 0;
@@ -261,7 +258,7 @@ static bool content_is_elsewhere(const struct core *c, const struct db *db)
 {
 	for (size_t i = 0; i < c->view->n; i++)
 		if (member_got_lock(&c->view->member[i]) &&
-		    member_covers(c, &c->view->member[i], db, &db->replica->content))
+		    member_covers(c->view, &c->view->member[i], db->db_id, &db->replica->content))
 			return true;
 	return false;
 }

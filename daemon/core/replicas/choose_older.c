@@ -126,6 +126,6 @@ struct choice choose_as_older(const struct core *c, const struct db *db, struct 
 			   : choice_of(candidates_best(list, n));
 	x = choice_of(candidates_highest(list, n));
 	if (n > 0)
-		choice_recall(c, db, plan_newest(c), &x);
+		choice_recall(c, db, plan_newest(c->view), &x);
 	return x;
 }

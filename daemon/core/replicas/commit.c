@@ -68,6 +68,7 @@ void commit_end(struct core *c, struct commit *m, int status, const char *text)
 {
 	ASSERT(I6, status != 0 || m->is_orphan ||
 		       (m->fsm.state == COMMIT_DECIDED && m->answered.n == c->active.n));
+	ASSERT(I9, status != 0 || m->is_orphan || floor_allows_answer(c, db_get(c, m->db_id)));
 	commit_move(c, m, COMMIT_ENDED,
 		    m->is_orphan  ? "its client is gone"
 		    : status == 0 ? "all members have stored it"

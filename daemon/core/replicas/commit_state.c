@@ -3,7 +3,7 @@
  * commit_state.c: the two state machines of a commit at its coordinator (commit.c): how far the present attempt has
  * come, and what that attempt is for.
  */
-#include "replica.h"
+#include "floor.h"
 
 static const struct fsm_state commit_states[] = {
 	[COMMIT_WAITING] = { "waiting", FSM_TO(COMMIT_WAITING) | FSM_TO(COMMIT_PAUSED) |
@@ -34,6 +34,9 @@ static void commit_invariant(const void *owner, const struct fsm *f)
 		ASSERT(I6, c->view->fsm.state == CORE_VIEW_ACTIVE && m->answered.n == 0);
 	if (f->state == COMMIT_PREPARED || f->state == COMMIT_DECIDED)
 		ASSERT(I6, m->answered.n == c->active.n);
+	/* Clients read whatever is stored */
+	if (f->state == COMMIT_PREPARED && m->aim.state == COMMIT_STORES)
+		ASSERT(I9, !floor_must_rise(c, db_get(c, m->db_id)));
 	if (f->state == COMMIT_DECIDED)
 		ASSERT(I6, m->aim.state == COMMIT_SETTLES || !push_is_pending(c, m->push_number));
 }

@@ -26,9 +26,9 @@ void floors_init(struct core *c)
 void floors_free(struct core *c)
 {
 	free(c->floors->table);
-	free(c->floors->witness);
-	free(c->floors->last_seen);
-	free(c->floors->last_sent.p);
+	free(c->floors->gate.witness);
+	free(c->floors->witness.last_seen);
+	free(c->floors->witness.last_sent.p);
 	free(c->floors);
 }
 
@@ -93,9 +93,10 @@ static bool floor_plan(struct core *c, struct db *db, struct core_floor *f,
 		const struct member *m = &c->view->member[i];
 
 		node_set_put(&f->floor.holders, m->pnn,
-			     m->is_planned ? is_served
-					   : member_covers(c, m, db, &f->floor.version));
-		if (m->is_planned && member_covers(c, m, db, &f->given_up.version))
+			     m->is_planned
+				 ? is_served
+				 : member_covers(c->view, m, db->db_id, &f->floor.version));
+		if (m->is_planned && member_covers(c->view, m, db->db_id, &f->given_up.version))
 			f->given_up = (struct core_held){ 0 };
 		else if (m->is_planned)
 			node_set_remove(&f->given_up.holders, m->pnn);
@@ -108,9 +109,9 @@ static bool floor_plan(struct core *c, struct db *db, struct core_floor *f,
 void floor_promise(struct core *c)
 {
 	const bool is_forced =
-	    c->view->may_begin && plan_newest(c) == 0 && plan_speaks(c, PROTOCOL_FLOOR);
+	    c->view->may_begin && plan_newest(c->view) == 0 && plan_speaks(c, PROTOCOL_FLOOR);
 	bool counts_kept_out;
-	struct floor_table *from = proof_floors(c, &counts_kept_out), *t;
+	struct floor_table *from = data_gate_floors(c, &counts_kept_out), *t;
 
 	/* A database of which no member has a file must not begin empty at its next attach */
 	for (size_t i = 0; i < from->n && plan_speaks(c, PROTOCOL_FLOOR); i++) {
@@ -144,7 +145,7 @@ void floor_promise(struct core *c)
 		    content_is_set(&f->floor.version)) {
 			loss_give_up(c, f);
 			(void)floor_plan(c, db, f, from, false);
-			c->floors->is_forced = true;
+			c->floors->losses.is_forced = true;
 		}
 		t->n += content_is_set(&f->floor.version) || content_is_set(&f->given_up.version);
 	}
@@ -183,6 +184,13 @@ bool floor_must_rise(const struct core *c, const struct db *db)
 
 	return db_has_floor(c, db) && r->floor_generation != c->active.generation && !r->is_lost &&
 	       !content_is_unnumbered(&r->content) && absent_may_be_current(c, db);
+}
+
+bool floor_allows_answer(const struct core *c, const struct db *db)
+{
+	return !db_has_floor(c, db) ||
+	       db->replica->coordinated.generation != c->active.generation ||
+	       floor_is_raised(c, db->replica) || !absent_may_be_current(c, db);
 }
 
 bool floor_follow(struct core *c, struct db *db)
@@ -233,9 +241,10 @@ static void floor_raise(struct core *c, struct db *db, uint64_t seq)
 		return;
 	is_first |= f->floor.version.seq == 0;
 	f->floor = (struct core_held){ to, c->floors->table->members };
-	c->floors->change++;
+	c->floors->writes.change++;
 	if (is_first)
-		r->floor_change = c->floors->must_try = c->floors->to_save = c->floors->change;
+		r->floor_change = c->floors->writes.must_try = c->floors->writes.to_save =
+		    c->floors->writes.change;
 	floor_write(c);
 }
 
@@ -265,7 +274,7 @@ void floor_lowered(struct core *c, struct db *db)
 	node_set_clear(&db->replica->below_floor);
 	if (view_is_led_here(c) && floor.generation == c->active.generation &&
 	    floor.tag == c->active.tag)
-		db->replica->floor_change = ++c->floors->change;
+		db->replica->floor_change = ++c->floors->writes.change;
 }
 
 bool floor_is_awaited(const struct core *c)
@@ -307,8 +316,8 @@ void floor_tick(struct core *c)
 			    c->active.generation)
 				floor_ask(c, c->databases->db[i]);
 	}
-	if (all->retry_ms != 0 && core_now(c) >= all->retry_ms) {
-		all->retry_ms = 0;
+	if (all->writes.retry_ms != 0 && core_now(c) >= all->writes.retry_ms) {
+		all->writes.retry_ms = 0;
 		floor_write(c);
 	}
 	witness_tick(c);
@@ -318,8 +327,8 @@ void floor_tick(struct core *c)
 uint64_t floor_deadline(const struct core *c)
 {
 	const struct floors *all = c->floors;
-	const uint64_t due_ms[] = { all->follow_ms, all->retry_ms, all->accept_ms,
-				    all->gate_due_ms };
+	const uint64_t due_ms[] = { all->follow_ms, all->writes.retry_ms, all->losses.accept_ms,
+				    all->gate.due_ms };
 	uint64_t t = UINT64_MAX;
 
 	for (size_t i = 0; i < sizeof(due_ms) / sizeof(due_ms[0]); i++)
@@ -334,8 +343,9 @@ const struct core_floor *core_floor(const struct core *c, size_t i)
 {
 	const struct floors *all = c->floors;
 	const struct floor_table *t =
-	    all->witness != NULL && all->witness->generation > all->table->generation ? all->witness
-										      : all->table;
+	    all->gate.witness != NULL && all->gate.witness->generation > all->table->generation
+		? all->gate.witness
+		: all->table;
 
 	return i < t->n ? &t->db[i] : NULL;
 }
@@ -344,15 +354,15 @@ void core_floors_status(const struct core *c, struct core_floors_status *s)
 {
 	const struct floors *all = c->floors;
 
-	*s = (struct core_floors_status){ .witness = all->witness_state,
+	*s = (struct core_floors_status){ .witness = all->witness.status,
 					  .skipped = all->table->skipped,
-					  .losses = all->losses,
-					  .was_by_option = all->was_by_option };
+					  .losses = all->losses.n,
+					  .was_by_option = all->losses.was_by_option };
 	if (!c->config.has_witness || !view_active_speak(c, PROTOCOL_FLOOR))
 		s->witness = CORE_WITNESS_NONE;
 	if (!c->membership->gate[CORE_GATE_DATA].is_open)
-		s->awaited = all->awaited;
-	memcpy(s->error, all->error, sizeof(s->error));
+		s->awaited = all->gate.awaited;
+	memcpy(s->error, all->writes.error, sizeof(s->error));
 	LIST_EACH (m, &c->replicas->commits, link)
 		if (commit_awaits_floor(c, m) &&
 		    (s->waiting_since_ms == 0 || m->stored_ms < s->waiting_since_ms))

@@ -16,18 +16,8 @@ struct floor_table {
 	struct core_floor db[];
 };
 
-enum witness_question {
-	WITNESS_IDLE,
-	WITNESS_READING,  /* for a cold start */
-	WITNESS_CHECKING, /* what is about to be replaced */
-	WITNESS_WRITING,
-	WITNESS_POLLING, /* whether it still has what was written */
-};
-
-struct floors {
-	struct floor_table *table; /* from this node's disk, then of the last plan */
-
-	/* floor_write.c. Changes of the table are counted, and these are numbers of changes. */
+/* floor_write.c. Changes of the table are counted, and these are numbers of changes. */
+struct floor_writes {
 	uint64_t change;
 	uint64_t plan_change; /* that has replaced the table */
 	/* To this node's disk; saving is 0 if none is on its way */
@@ -40,40 +30,58 @@ struct floors {
 	uint32_t saved_members_n;	/* the size of all_members on this node's disk */
 	uint64_t retry_ms;
 	char error[256];
+};
 
-	/* floor_witness.c */
-	enum witness_question asked;
+/* floor_witness.c has the moves */
+enum witness_access {
+	WITNESS_IDLE,	  /* the lock's helper has been asked nothing about the witness */
+	WITNESS_READING,  /* the leader of a cold start reads the floors */
+	WITNESS_CHECKING, /* another node may have written it; it is read before it is replaced */
+	WITNESS_WRITING,  /* the table has changed, or is cleared beside an older release */
+	WITNESS_POLLING,  /* the leader checks that it still has what was written */
+};
+struct witness {
+	struct fsm fsm; /* enum witness_access */
 	uint64_t asked_ms;
 	struct writer last_sent;
-	/* The witness's table when this node last read or wrote it; NULL: unknown */
+	/* Its table and number when this node last read or wrote it; NULL: unknown */
 	struct floor_table *last_seen;
-	uint64_t witness_number;
+	uint64_t number;
 	bool must_read; /* before the next write, because it may have changed since */
-	bool is_witness_full;
-	enum core_witness_state witness_state;
+	bool is_full;
+	enum core_witness_state status;
 	/* The last generation that this engine's first plan has taken into account */
 	uint32_t base_generation;
+};
 
-	/* floor_absent.c: the nodes that were ever in a plan */
-	struct node_set all_members;
-
-	/* floor.c: when the floors follow this node's later commits; 0: there are none */
-	uint64_t follow_ms;
-
-	/* proof.c: in a cold start */
-	uint64_t attempt; /* to open the gate; what was read for an earlier one does not count */
+/* data_gate.c, in a cold start */
+struct data_gate {
+	uint64_t attempt; /* to open it; what was read for an earlier one does not count */
 	uint64_t read_attempt;
-	/* When the leader gives up a read, or begins the view again; 0: never */
-	uint64_t gate_due_ms;
+	uint64_t due_ms; /* when the leader gives up a read, or begins the view again; 0: never */
 	struct floor_table *witness; /* as the leader has multicast it; NULL: not yet */
 	uint64_t witness_attempt;
 	bool can_witness; /* the leader's filesystem has extended attributes */
 	struct node_set awaited;
+};
 
-	/* loss.c */
-	bool accepts_losses, is_forced, was_by_option;
-	uint32_t losses;
+/* loss.c */
+struct losses {
+	uint32_t n;
+	bool is_option_on, was_by_option;
+	bool is_forced;	    /* the plan begins with one */
 	uint64_t accept_ms; /* when the option accept_loss acts; 0: nothing waits */
+};
+
+struct floors {
+	struct floor_table *table;   /* from this node's disk, then of the last plan */
+	struct node_set all_members; /* the nodes that were ever in a plan */
+	uint64_t
+	    follow_ms; /* when the floors follow this node's later commits; 0: there are none */
+	struct floor_writes writes;
+	struct witness witness;
+	struct data_gate gate;
+	struct losses losses;
 };
 
 /* floor_table.c */
@@ -92,6 +100,8 @@ void floor_promise(struct core *c);
 bool floor_must_rise(const struct core *c, const struct db *db);
 /* All members have stored a commit of this node. False: its client has to wait for commit_floor_raised(). */
 bool floor_follow(struct core *c, struct db *db);
+/* A commit of this node may be acknowledged, as far as the floor is concerned */
+bool floor_allows_answer(const struct core *c, const struct db *db);
 void floor_packet(struct core *c, struct pnn from, const struct packet *p);
 void floor_written(struct core *c, uint64_t change); /* the changes up to that one are durable */
 void floor_lowered(struct core *c, struct db *db);   /* in the witness, which was put back */
@@ -111,7 +121,7 @@ void floor_write_failed(struct core *c, const char *what, const char *error);
 /* floor_witness.c */
 void witness_activate(struct core *c);
 bool witness_is_written_here(const struct core *c);
-void witness_ask(struct core *c, enum witness_question question); /* while it is idle */
+void witness_ask(struct core *c, enum witness_access question); /* while it is idle */
 void witness_rewrite(struct core *c); /* the lock's file may be another one now */
 void witness_forget(struct core *c);  /* no answer will come */
 void witness_packet(struct core *c, struct pnn from, const struct packet *p);
@@ -126,15 +136,15 @@ bool absent_may_be_current(const struct core *c, const struct db *db);
 void absent_floor_raised(struct core *c, struct db *db);
 void absent_plan(struct core *c, struct db *db, bool is_served);
 
-/* proof.c */
+/* data_gate.c */
 /* The floors that the plan starts from; the caller frees them. counts_kept_out: a member that is kept out may have
  * acknowledged commits above them. */
-struct floor_table *proof_floors(struct core *c, bool *counts_kept_out);
-bool proof_gate(struct core *c);
-void proof_reset(struct core *c);  /* another gate is closed */
-void proof_forget(struct core *c); /* the view or its leader has changed */
-void proof_read(struct core *c, const struct core_witness_answer *a);
-int proof_witness_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
+struct floor_table *data_gate_floors(struct core *c, bool *counts_kept_out);
+bool data_gate_is_open(struct core *c);
+void data_gate_reset(struct core *c);  /* another gate is closed */
+void data_gate_forget(struct core *c); /* the view or its leader has changed */
+void data_gate_witness_read(struct core *c, const struct core_witness_answer *a);
+int data_gate_witness_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
 
 /* loss.c */
 void loss_await(struct core *c); /* something waits that the option accept_loss may end */

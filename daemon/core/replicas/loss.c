@@ -62,7 +62,7 @@ static void loss_open_gate(struct core *c, enum loss_kind kind)
 int core_accept_loss(struct core *c, uint32_t db_id)
 {
 	if (c->is_retired || c->membership->gate[CORE_GATE_DATA].is_open ||
-	    c->floors->awaited.n == 0)
+	    c->floors->gate.awaited.n == 0)
 		return loss_ask(c, LOSS_BY_COMMAND, db_id);
 	if (db_id != CORE_ALL_DBS)
 		return -EINVAL;
@@ -97,12 +97,12 @@ int loss_in(struct core *c, struct member *from, uint8_t type, struct cursor *s)
 	if (cursor_u8(s, &kind) || kind >= LOSS_KINDS || cursor_u32(s, &db_id))
 		return -EBADMSG;
 	if (kind != LOSS_FORGET) {
-		all->was_by_option = kind == LOSS_BY_OPTION;
+		all->losses.was_by_option = kind == LOSS_BY_OPTION;
 		c->view->is_loss_accepted = true;
 	}
 	if (c->view->fsm.state != CORE_VIEW_ACTIVE || !loss_is_any(c, kind, db_id))
 		return 0;
-	all->losses += kind != LOSS_FORGET;
+	all->losses.n += kind != LOSS_FORGET;
 	for (struct core_floor *f = all->table->db; f < all->table->db + all->table->n; f++) {
 		if (!loss_concerns(c, f, kind, db_id))
 			continue;
@@ -124,16 +124,16 @@ void loss_restored(struct core *c, const struct db *db)
 	if (f == NULL || f->floor.holders.n == 0)
 		return;
 	f->given_up = f->floor;
-	c->floors->losses++;
-	c->floors->was_by_option = false;
+	c->floors->losses.n++;
+	c->floors->losses.was_by_option = false;
 	c->ops->status_changed(c->world);
 }
 
 void loss_activate(struct core *c)
 {
-	c->floors->accept_ms = 0;
-	if (c->floors->is_forced) {
-		c->floors->losses++;
+	c->floors->losses.accept_ms = 0;
+	if (c->floors->losses.is_forced) {
+		c->floors->losses.n++;
 		core_log(c, CORE_LOG_WARNING,
 			 "loss accepted: this generation has begun without nodes that may have "
 			 "newer persistent databases | generation=%u",
@@ -148,22 +148,22 @@ void loss_activate(struct core *c)
 /* Each view gives the missing nodes fence_grace to start */
 void loss_await(struct core *c)
 {
-	if (c->floors->accepts_losses && c->floors->accept_ms == 0)
-		c->floors->accept_ms = core_now(c) + c->config.fence_grace_ms;
+	if (c->floors->losses.is_option_on && c->floors->losses.accept_ms == 0)
+		c->floors->losses.accept_ms = core_now(c) + c->config.fence_grace_ms;
 }
 
 void core_accept_losses(struct core *c, bool is_on)
 {
-	c->floors->accepts_losses = is_on;
-	c->floors->accept_ms = 0;
+	c->floors->losses.is_option_on = is_on;
+	c->floors->losses.accept_ms = 0;
 	loss_await(c);
 }
 
 void loss_tick(struct core *c)
 {
-	if (c->floors->accept_ms == 0 || core_now(c) < c->floors->accept_ms)
+	if (c->floors->losses.accept_ms == 0 || core_now(c) < c->floors->losses.accept_ms)
 		return;
-	c->floors->accept_ms = 0;
+	c->floors->losses.accept_ms = 0;
 	if (view_is_led_here(c))
 		(void)loss_ask(c, LOSS_BY_OPTION, CORE_ALL_DBS);
 	else if (view_is_leading(c) &&

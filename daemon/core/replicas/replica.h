@@ -120,10 +120,10 @@ bool choose(struct core *c, const struct db *db, const struct core_content *floo
 /* The version that would count if no member were kept out, or the floor */
 struct core_content choose_among_all(const struct core *c, const struct db *db,
 				     const struct core_content *floor);
-bool member_covers(const struct core *c, const struct member *m, const struct db *db,
+bool member_covers(const struct view *v, const struct member *m, uint32_t db_id,
 		   const struct core_content *floor);
 /* The generation in which any of the planned members was active last; 0: none was */
-uint32_t plan_newest(const struct core *c);
+uint32_t plan_newest(const struct view *v);
 /* The highest sequence number that a member has: of a lost database each has its own */
 uint64_t choose_highest_seq(const struct core *c, const struct db *db);
 /* This node's STATE has told of the database */

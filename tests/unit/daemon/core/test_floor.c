@@ -491,15 +491,15 @@ static void test_witness_has_a_rival(void **state)
 		struct member *peer = view_member(c, pnn_of(1));
 
 		c->config.has_witness = true;
-		c->floors->witness = floor_table_decode(stored);
-		c->floors->witness_attempt = c->floors->attempt;
+		c->floors->gate.witness = floor_table_decode(stored);
+		c->floors->gate.witness_attempt = c->floors->gate.attempt;
 		view_member(c, c->self)->last_generation = newest.generation;
 		peer->kept_out = REASON_LOCK_NOT_SHARED;
 		peer->has_failed_lock = i == 2;
 		peer->floors = floor_table_decode(stored);
 		peer->floors->generation += i > 0;
 		peer->floors_round = peer->round;
-		assert_int_equal(proof_gate(c), i == 0);
+		assert_int_equal(data_gate_is_open(c), i == 0);
 		assert_int_equal(w.sent[0] == MCAST_LOCK_FAILED, i == 1); /* node2 is to lead */
 		assert_int_equal(c->membership->gate[CORE_GATE_DATA].reason == REASON_COLD_START,
 				 i == 2);
@@ -521,7 +521,7 @@ static void test_witness_of_a_node_that_was_kept_out(void **state)
 
 		t->generation = PEER_GENERATION - 1;
 		own = floor_table_encode(t);
-		c->floors->witness = t;
+		c->floors->gate.witness = t;
 		view_member(c, pnn_of(1))->protocol_max = CORE_PROTOCOL_MAX;
 		peer_keeps_out(c, why[i]);
 		core_free(c);
@@ -630,13 +630,13 @@ static void test_only_the_leaders_witness_counts(void **state)
 	struct writer m = mcast_view(c, MCAST_WITNESS, 13 + stored.len);
 
 	(void)state;
-	writer_u64(&m, c->floors->attempt);
+	writer_u64(&m, c->floors->gate.attempt);
 	writer_u8(&m, true);
 	writer_block(&m, stored.p, stored.len);
 	peer_multicast(c, &m);
-	assert_null(c->floors->witness);
+	assert_null(c->floors->gate.witness);
 	core_multicast(c, pnn_of(0), 1, slice_of(m.p, m.len));
-	assert_non_null(c->floors->witness);
+	assert_non_null(c->floors->gate.witness);
 	core_free(c);
 }
 
@@ -718,9 +718,9 @@ static void assert_floors_after_downgrade(struct core_epoch first, bool is_serve
 
 	view_member(c, pnn_of(0))->is_planned = true;
 	view_member(c, pnn_of(0))->dbs[0].past = &past;
-	t = proof_floors(c, &counts_kept_out);
+	t = data_gate_floors(c, &counts_kept_out);
 	assert_int_equal(t->n, 2);
-	assert_int_equal(member_covers(c, view_member(c, pnn_of(0)), db_get(c, P_ID),
+	assert_int_equal(member_covers(c->view, view_member(c, pnn_of(0)), P_ID,
 				       &floor_find(t, P_ID)->floor.version),
 			 is_served);
 	assert_int_equal(floor_find(t, jenkins_db_id("q.tdb"))->floor.version.seq, 5);
