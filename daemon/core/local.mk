@@ -82,6 +82,7 @@ libcore_a_SOURCES = \
 	daemon/core/replicas/commit_read.c \
 	daemon/core/replicas/commit_state.c \
 	daemon/core/replicas/db_state.c \
+	daemon/core/replicas/finish.c \
 	daemon/core/replicas/replica.c daemon/core/replicas/replica.h \
 	daemon/core/replicas/restore.c \
 	daemon/core/replicas/transfer.c \

@@ -282,6 +282,7 @@ static const struct mcast_kind mcast_kinds[] = {
 	[MCAST_FLOORS] = { true, db_floors_in },
 	[MCAST_WITNESS] = { true, data_gate_witness_in },
 	[MCAST_LOSS] = { true, loss_in },
+	[MCAST_HOLDING] = { true, finish_holding_in },
 };
 
 const struct mcast_kind *parts_mcast(uint8_t type)
@@ -293,6 +294,7 @@ const struct mcast_kind *parts_mcast(uint8_t type)
 
 void parts_history(struct core *c)
 {
+	finish_holding_send(c);
 	db_history_send(c);
 }
 

@@ -10,6 +10,7 @@
  *   - what a client was told of is in the file of every node of the generation, and in the file of
  *     each node that is active later;
  *   - what a client found missing when it was told of a failure is in none of these, ever;
+ *   - what could be read on any node is in the file of each engine that outlives that generation;
  *   - in the end all files are equal;
  *   - who has the lock does not find the sequence number that it has asked for with the commit of
  *     another client, which it would take for its own.
@@ -55,6 +56,19 @@ static void check_kept_up(struct sim *s, const struct vengine *e)
 			 r->coming.generation, (unsigned long long)r->coming.seq);
 }
 
+static void check_readable(struct sim *s, const struct vengine *e)
+{
+	const uint32_t commit = e->replica.readable.commit;
+
+	if (commit != 0 && e->replica.checked_generation > e->replica.readable.generation &&
+	    !s->has_histories && !s->is_forked && !s->has_rolled_back &&
+	    !vpfile_has(&e->node->pfile, commit, e->replica.readable.n))
+		sim_fail(
+		    s, "I6 (undone)",
+		    "node %u has outlived generation %u without commit %u, which could be read",
+		    e->node->pnn, e->replica.readable.generation, commit);
+}
+
 void check_replica(struct sim *s, struct vengine *e)
 {
 	struct core_db_info info;
@@ -62,6 +76,7 @@ void check_replica(struct sim *s, struct vengine *e)
 	if (e->core == NULL || e->is_quitting || !e->is_running)
 		return;
 	check_commit_waits(s, e);
+	check_readable(s, e);
 	if (core_generation(e->core) == e->replica.checked_generation ||
 	    !core_node_is_active(e->core, pnn_of(e->node->pnn)) || !vreplica_info(e, &info))
 		return;
@@ -299,9 +314,19 @@ static void told_add(struct sim *s, const struct vengine *e, struct vtold t)
 
 void vcommit_stored(struct sim *s, const struct vengine *e, uint32_t commit, uint32_t n)
 {
-	if (!s->has_older)
-		told_add(s, e,
-			 (struct vtold){ commit, n, e->generation, e->activated_at, true, 0 });
+	if (s->has_older)
+		return;
+	told_add(s, e, (struct vtold){ commit, n, e->generation, e->activated_at, true, 0 });
+	for (uint32_t i = 0; i < s->n; i++) {
+		struct vengine *other = s->node[i].engine;
+
+		if ((e->nodes & 1U << i) == 0 || other == NULL || other->first_generation == 0 ||
+		    other->first_generation > e->generation)
+			continue;
+		other->replica.readable.commit = commit;
+		other->replica.readable.n = n;
+		other->replica.readable.generation = e->generation;
+	}
 }
 
 /* What was told concerns every node of the generation in which it was told */

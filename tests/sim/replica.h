@@ -43,6 +43,10 @@ struct vreplica {
 	uint32_t db_id;
 	bool is_attached;
 	uint32_t checked_generation; /* it was found good in */
+	/* The last commit that could be read on any node, of a generation in which this engine was active */
+	struct {
+		uint32_t commit, n, generation;
+	} readable;
 	uint32_t waiting_generation; /* it was found to wait in */
 	bool awaits;		     /* another node was asked for this one, and it has not come */
 	struct vpfile awaited;
@@ -137,7 +141,7 @@ void vcommit_engine_leaves(struct sim *s, struct vengine *e);
 bool vreplica_is_lost(const struct vengine *e);	    /* the database waits for its newest version */
 void vcommit_now(struct sim *s, struct vengine *e); /* an idle one, at once */
 bool vcommit_has_orphan(const struct vengine *e);   /* of a client that has died */
-/* A node has stored it. Once all have, a client that repeats it finds nothing to do, and reports success. */
+/* A node has stored it. A client that repeats it there finds nothing to do, and reports success. */
 void vcommit_stored(struct sim *s, const struct vengine *e, uint32_t commit, uint32_t n);
 void vcommit_ended(void *world, uint64_t client, uint32_t reqid, int status, const char *text);
 void check_replica(struct sim *s, struct vengine *e); /* after every event */

@@ -37,6 +37,7 @@
  *                block all members (floor_absent.c); as HISTORY
  *   WITNESS      u64 attempt, u8 is supported, block table: what the leader has read (data_gate.c)
  *   LOSS         u8 kind, u32 db (loss.c). In these two the view's name is XORed with LATER_MARK.
+ *   HOLDING      u64 round, u32 n, n x (u32 db, u32 coordinator, u64 id): prepared commits (finish.c); as HISTORY
  *
  * Type 255 is taken by the engine, whose probes do not reach the core (cluster_probe.c).
  */
@@ -66,7 +67,7 @@ uint64_t mcast_view_name(const struct core *c, uint8_t type)
 {
 	bool is_early = type == MCAST_STATE || type == MCAST_RESTART;
 
-	if (type == MCAST_HISTORY || type == MCAST_FLOORS)
+	if (type == MCAST_HISTORY || type == MCAST_FLOORS || type == MCAST_HOLDING)
 		return c->view->group ^ LATER_MARK;
 	if (type == MCAST_WITNESS || type == MCAST_LOSS)
 		return c->view->digest ^ LATER_MARK;

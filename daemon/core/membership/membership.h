@@ -37,6 +37,13 @@ struct past_told {
 	struct core_history past;
 };
 
+/* A commit in a member's HOLDING */
+struct held_commit {
+	uint32_t db_id;
+	struct pnn coordinator;
+	uint64_t id;
+};
+
 /* One engine process in the group, and its STATE for this view */
 struct member {
 	struct pnn pnn;
@@ -58,6 +65,9 @@ struct member {
 	struct core_checksum *checksums;
 	uint64_t floors_round;
 	size_t checksums_n;
+	struct held_commit *held; /* its HOLDING */
+	size_t held_n;
+	uint64_t held_round;
 	bool has_other_db; /* than the cluster has under this name or id: evicted (db.c) */
 	uint32_t protocol_max;
 	bool has_told_links; /* as joiner */
@@ -255,7 +265,8 @@ enum mcast_type {
 	MCAST_FENCER,
 	MCAST_FLOORS,
 	MCAST_WITNESS,
-	MCAST_LOSS
+	MCAST_LOSS,
+	MCAST_HOLDING
 };
 
 /* membership.c */

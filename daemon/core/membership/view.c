@@ -109,6 +109,7 @@ static void member_forget(struct member *m)
 	free(m->pasts);
 	free(m->floors);
 	free(m->checksums);
+	free(m->held);
 }
 
 static void view_gather(struct core *c, const char *why)

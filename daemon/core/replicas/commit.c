@@ -5,8 +5,9 @@
  *
  *   WAITING    for quorum and a view in which all is agreed; PAUSED: for the next attempt
  *   PREPARING  PREPARE with the records went to every active member; each answers PREPARED when it
- *              holds them and may store them. One DECLINED, or none in time: ABORT, and the client
- *              is refused. Nobody has stored anything.
+ *              holds them and may store them.
+ *   ABORTING   one has DECLINED, or not answered in time. Members store what they hold if this node
+ *              is lost (finish.c), so the client is refused only when all have answered ABORTED.
  *   DECIDED    all have prepared, and were sent DECIDED. Each member stores the records, and
  *              answers APPLIED when they are on its disk.
  *
@@ -27,7 +28,7 @@
  * missing. Only now it is told COMMIT_VIEW_CHANGED, and finds in its own file whether the commit
  * has happened.
  *
- * When the client goes before the decision, the commit is given up. After it nothing can be called
+ * When the client goes before the decision, the commit is aborted. After it nothing can be called
  * off, and until the end nobody can tell by a sequence number whether it has happened. So until
  * then the client is still told to exist (core_is_committing): whoever waits for a lock that it
  * held would otherwise read the old number, commit with the next one, be refused, find that number
@@ -41,6 +42,7 @@
  * not in. One that was not decided when the view changes has not happened, and begins anew.
  */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include "floor.h"
 #include "lib/payload.h"
@@ -68,6 +70,8 @@ void commit_end(struct core *c, struct commit *m, int status, const char *text)
 {
 	ASSERT(I6, status != 0 || m->is_orphan ||
 		       (m->fsm.state == COMMIT_DECIDED && m->answered.n == c->active.n));
+	ASSERT(I6, m->fsm.state != COMMIT_ABORTING || m->answered.n == c->active.n ||
+		       !view_active_speak(c, PROTOCOL_FINISH));
 	ASSERT(I9, status != 0 || m->is_orphan || floor_allows_answer(c, db_get(c, m->db_id)));
 	commit_move(c, m, COMMIT_ENDED,
 		    m->is_orphan  ? "its client is gone"
@@ -234,28 +238,50 @@ void commit_begin(struct core *c, struct commit *m)
 	commit_prepare(c, m);
 }
 
-/* Before the decision */
-static void commit_abort(struct core *c, struct commit *m, int status, const char *text)
+/* Before and after the empty commit */
+static void commit_rewind(struct core *c, struct commit *m, const char *cause)
 {
-	bool is_overtaken;
+	commit_move(c, m, COMMIT_WAITING, cause);
+	m->until_ms = core_now(c) + COMMIT_TIMEOUT(c);
+}
 
-	commit_tell(c, m, PACKET_ABORT);
+static void commit_open(struct core *c, struct commit *m)
+{
+	commit_rewind(c, m, m->why);
+	if (!commit_may_begin(c))
+		return;
+	commit_aim_at(c, m, COMMIT_OPENS, m->why);
+	commit_prepare(c, m);
+}
+
+/* No member will store this attempt */
+static void commit_aborted(struct core *c, struct commit *m)
+{
+	const bool is_overtaken = commit_replica(c, m)->content.seq == m->seq;
+
 	if (m->aim.state == COMMIT_SETTLES) {
-		commit_retry(c, m, text);
-		return;
+		commit_retry(c, m, m->why);
+	} else if (m->status == 0 && !m->is_orphan) {
+		commit_open(c, m);
+	} else if (m->is_orphan || m->is_whole || (!is_overtaken && !commit_is_blocked(c, m))) {
+		commit_end(c, m, m->status, m->aim.state == COMMIT_RAISES ? overtaken : m->why);
+	} else {
+		commit_retry(c, m, m->why);
+		/* Again, if it is raising already: what is there may have a higher rsn */
+		if (is_overtaken)
+			commit_raise(c, m);
 	}
-	if (m->is_whole) {
-		commit_end(c, m, status, text);
-		return;
-	}
-	is_overtaken = commit_replica(c, m)->content.seq == m->seq;
-	if (!is_overtaken && !commit_is_blocked(c, m)) {
-		commit_end(c, m, status, m->aim.state == COMMIT_RAISES ? overtaken : text);
-		return;
-	}
-	commit_retry(c, m, text);
-	if (is_overtaken) /* again, if it is raising already: what is there may have a higher rsn */
-		commit_raise(c, m);
+}
+
+static void commit_abort(struct core *c, struct commit *m, int status, const char *why)
+{
+	m->status = status;
+	snprintf(m->why, sizeof(m->why), "%s", why);
+	node_set_clear(&m->answered);
+	commit_move(c, m, COMMIT_ABORTING, why);
+	commit_tell(c, m, PACKET_ABORT);
+	if (!view_active_speak(c, PROTOCOL_FINISH))
+		commit_aborted(c, m);
 }
 
 void commit_refuse(struct core *c, uint64_t client, uint32_t reqid, const char *why)
@@ -354,29 +380,10 @@ static void commit_decide(struct core *c, struct commit *m)
 	}
 }
 
-/* Before and after the empty commit */
-static void commit_rewind(struct core *c, struct commit *m, const char *cause)
-{
-	commit_move(c, m, COMMIT_WAITING, cause);
-	m->until_ms = core_now(c) + COMMIT_TIMEOUT(c);
-}
-
-static void commit_open(struct core *c, struct commit *m)
-{
-	static const char cause[] = "the floor has to rise first";
-
-	commit_tell(c, m, PACKET_ABORT);
-	commit_rewind(c, m, cause);
-	if (!commit_may_begin(c))
-		return;
-	commit_aim_at(c, m, COMMIT_OPENS, cause);
-	commit_prepare(c, m);
-}
-
 static void commit_prepared(struct core *c, struct commit *m)
 {
 	if (m->aim.state == COMMIT_STORES && floor_must_rise(c, db_get(c, m->db_id))) {
-		commit_open(c, m);
+		commit_abort(c, m, 0, "the floor has to rise first");
 		return;
 	}
 	commit_move(c, m, COMMIT_PREPARED, "all members hold it");
@@ -413,15 +420,21 @@ void commit_floor_raised(struct core *c, const struct db *db)
 			commit_answer(c, m);
 }
 
+static enum commit_state state_for_answer(uint8_t type)
+{
+	if (type == PACKET_APPLIED)
+		return COMMIT_DECIDED;
+	return type == PACKET_ABORTED ? COMMIT_ABORTING : COMMIT_PREPARING;
+}
+
 void commit_packet(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct commit *m = LIST_FIRST(&c->replicas->commits);
-	char text[160];
+	char text[sizeof(m->why)];
 
 	while (m != NULL && (m->id != p->id || m->db_id != p->db_id))
 		m = LIST_NEXT(m, link);
-	if (m == NULL ||
-	    m->fsm.state != (p->type == PACKET_APPLIED ? COMMIT_DECIDED : COMMIT_PREPARING) ||
+	if (m == NULL || m->fsm.state != state_for_answer(p->type) ||
 	    node_set_has(&m->answered, from))
 		return;
 	if (p->type == PACKET_DECLINED) {
@@ -435,10 +448,13 @@ void commit_packet(struct core *c, struct pnn from, const struct packet *p)
 		return;
 	}
 	node_set_add(&m->answered, from);
+	if (m->answered.n < c->active.n)
+		return;
 	if (m->fsm.state == COMMIT_PREPARING) {
-		if (m->answered.n == c->active.n)
-			commit_prepared(c, m);
-	} else if (m->answered.n == c->active.n) {
+		commit_prepared(c, m);
+	} else if (m->fsm.state == COMMIT_ABORTING) {
+		commit_aborted(c, m);
+	} else {
 		m->stored_ms = core_now(c);
 		if (floor_follow(c, db_get(c, m->db_id)))
 			commit_answer(c, m);
@@ -490,11 +506,11 @@ void commit_activate(struct core *c)
 	LIST_EACH (m, &c->replicas->commits, link) {
 		bool needs_settling = commit_needs_settling(m);
 
-		if (m->is_orphan && m->aim.state == COMMIT_RAISES) {
+		commit_move(c, m, COMMIT_WAITING, "a new generation has begun");
+		if (m->is_orphan && !needs_settling && m->aim.state != COMMIT_SETTLES) {
 			commit_end(c, m, 0, "");
 			continue;
 		}
-		commit_move(c, m, COMMIT_WAITING, "a new generation has begun");
 		if (needs_settling) {
 			m->len = 0;
 			commit_aim_at(c, m, COMMIT_SETTLES, "a new generation has begun");
@@ -510,12 +526,13 @@ void commit_client_gone(struct core *c, uint64_t client)
 			continue;
 		m->is_orphan = true;
 		m->orphan_until_ms = core_now(c) + COMMIT_ORPHAN_MS;
-		if (m->aim.state == COMMIT_SETTLES ||
+		if (m->aim.state == COMMIT_SETTLES || m->fsm.state == COMMIT_ABORTING ||
 		    (m->fsm.state == COMMIT_DECIDED && m->aim.state != COMMIT_OPENS))
 			continue;
 		if (commit_is_sent(m) && m->fsm.state != COMMIT_DECIDED)
-			commit_tell(c, m, PACKET_ABORT);
-		commit_end(c, m, 0, "");
+			commit_abort(c, m, COMMIT_REFUSED, "its client is gone");
+		else
+			commit_end(c, m, 0, "");
 	}
 }
 
@@ -535,7 +552,7 @@ static uint64_t commit_due(const struct core *c, const struct commit *m)
 		return 0; /* quorum is back */
 	if (m->fsm.state == COMMIT_PAUSED)
 		return m->retry_ms;
-	if (m->fsm.state == COMMIT_DECIDED ||
+	if (m->fsm.state == COMMIT_DECIDED || m->fsm.state == COMMIT_ABORTING ||
 	    (m->fsm.state == COMMIT_WAITING && m->aim.state != COMMIT_STORES))
 		return UINT64_MAX;
 	return m->until_ms;

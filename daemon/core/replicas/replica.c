@@ -17,6 +17,7 @@
  * STATE is told only when nothing is being written: it tells what the file holds. A decision that the view's change has
  * overtaken may have reached only some members. The others still hold that commit, and see from the choice that it was
  * decided. They store it before they accept the plan, so that no client of the new generation finds it missing.
+ * If none of them has heard of a decision, finish.c says whether they store it.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -136,10 +137,18 @@ static void prepared_decline(struct core *c, struct db *db, const char *why)
 	prepared_drop(c, db, why);
 }
 
+/* Once the view changes, STATE and HOLDING have reported the file and the held commit, and the plan relies on both */
+static bool prepared_may_change(const struct core *c)
+{
+	return c->view->fsm.state == CORE_VIEW_ACTIVE;
+}
+
 static void prepared_hold(struct core *c, struct db *db)
 {
 	struct prepared *w = &db->replica->prepared;
 
+	if (!prepared_may_change(c))
+		return;
 	prepared_move(c, db, PREPARED_HELD, "it can be stored");
 	replica_answer(c, w->coordinator, db->db_id, w->id, PACKET_PREPARED, "");
 }
@@ -427,22 +436,40 @@ static void replica_compare(struct core *c, struct db *db)
 	replica_serve(c, db);
 }
 
-/* Whoever has the content that the held commit makes has it from that commit: no other of its generation can have been
- * decided without this member. */
+static void prepared_resolve(struct core *c, struct db *db)
+{
+	const struct replica *r = db->replica;
+	const struct core_content becomes = prepared_becomes(c, &r->prepared);
+	const struct core_held floor = floor_of(c, db);
+	struct choice x;
+	const bool is_served = choose(c, db, &floor.version, &x);
+
+	/* Whoever has the version that the held commit makes has it from that commit: no other of its generation can have
+	 * been decided without this member */
+	if (is_served && content_is_same(&x.content, &becomes) &&
+	    !content_is_same(&r->content, &becomes)) {
+		prepared_apply(c, db);
+	} else if (!finish_applies(c, db)) {
+		return;
+	} else if (is_served && !r->is_lost && content_is_same(&x.content, &r->content) &&
+		   finish_is_due(c, db)) {
+		core_log(c, CORE_LOG_NOTICE,
+			 "finishing a commit whose coordinator is gone | db=%s node=%s", db->name,
+			 node_label(c, r->prepared.coordinator).text);
+		/* This comes before ACCEPT, so that floors and joiners, also of older releases, go by the new version */
+		mcast_send_restart(c);
+		prepared_apply(c, db);
+	} else {
+		/* The coordinator may refuse it in the new generation, even if that never becomes active here */
+		prepared_drop(c, db, "it was not decided");
+	}
+}
+
 void replica_promise(struct core *c)
 {
-	for (size_t i = 0; i < c->databases->n && view_member(c, c->self)->is_planned; i++) {
-		struct db *db = c->databases->db[i];
-		const struct replica *r = db->replica;
-		const struct core_content becomes = prepared_becomes(c, &r->prepared);
-		const struct core_held floor = floor_of(c, db);
-		struct choice x;
-
-		if (r->prepared.fsm.state == PREPARED_HELD &&
-		    !content_is_same(&r->content, &becomes) && choose(c, db, &floor.version, &x) &&
-		    content_is_same(&x.content, &becomes))
-			prepared_apply(c, db);
-	}
+	for (size_t i = 0; i < c->databases->n && view_member(c, c->self)->is_planned; i++)
+		if (c->databases->db[i]->replica->prepared.fsm.state == PREPARED_HELD)
+			prepared_resolve(c, c->databases->db[i]);
 }
 
 void replica_activate(struct core *c)
@@ -460,12 +487,22 @@ void replica_activate(struct core *c)
 
 /* ---- packets ---- */
 
+static void replica_abort(struct core *c, struct pnn from, struct db *db, uint64_t id)
+{
+	const struct prepared *w = &db->replica->prepared;
+
+	if (w->fsm.state != PREPARED_NONE && w->fsm.state != PREPARED_APPLYING &&
+	    pnn_equal(w->coordinator, from) && w->id == id)
+		prepared_drop(c, db, "the coordinator has aborted it");
+	if (view_active_speak(c, PROTOCOL_FINISH))
+		replica_answer(c, from, db->db_id, id, PACKET_ABORTED, "");
+}
+
 void replica_packet(struct core *c, struct pnn from, const struct packet *p)
 {
 	struct db *db = db_get(c, p->db_id);
-	struct prepared *w = &db->replica->prepared;
 
-	if (!db_is_replicated(db)) {
+	if (!db_is_replicated(db) && p->type != PACKET_ABORT) {
 		replica_answer(c, from, p->db_id, p->id, PACKET_DECLINED,
 			       "the database is volatile");
 		return;
@@ -476,14 +513,12 @@ void replica_packet(struct core *c, struct pnn from, const struct packet *p)
 		replica_prepare(c, from, db, p);
 		break;
 	case PACKET_DECIDED:
-		/* Later, STATE has told what the file holds */
-		if (c->view->fsm.state == CORE_VIEW_ACTIVE)
+		if (prepared_may_change(c))
 			replica_decided(c, from, db, p->id);
 		break;
 	case PACKET_ABORT:
-		if (w->fsm.state != PREPARED_NONE && w->fsm.state != PREPARED_APPLYING &&
-		    pnn_equal(w->coordinator, from) && w->id == p->id)
-			prepared_drop(c, db, "the coordinator has aborted it");
+		if (prepared_may_change(c))
+			replica_abort(c, from, db, p->id);
 		break;
 	default:
 		transfer_packet(c, from, db, p);

@@ -56,8 +56,9 @@ enum commit_state {
 	COMMIT_PAUSED,	  /* an attempt was not possible, or has failed; waits for the next one */
 	COMMIT_PREPARING, /* PREPARE was sent; waits for PREPARED from all members */
 	COMMIT_PREPARED,  /* all members hold it; waits for records that were pushed before */
-	COMMIT_DECIDED,	  /* waits for APPLIED from all and the floor, or for the next generation */
-	COMMIT_ENDED,	  /* the client has its answer, or is gone */
+	COMMIT_ABORTING, /* ABORT was sent; waits for ABORTED from all, or for the next generation */
+	COMMIT_DECIDED,	 /* waits for APPLIED from all and the floor, or for the next generation */
+	COMMIT_ENDED,	 /* the client has its answer, or is gone */
 };
 #define PREPARED_BYTES (2UL * CORE_MAX_COMMIT) /* that a member holds, of all databases together */
 /* In DECLINED; the coordinator knows it by these words */
@@ -84,6 +85,9 @@ struct commit {
 	uint64_t stored_ms;   /* since when it waits only for the floor */
 	uint64_t push_number; /* not to be decided before those up to this one are through */
 	struct node_set answered;
+	/* While it is aborted: the answer for its client; 0: the floor has to rise first */
+	int status;
+	char why[160];
 	uint8_t *records;
 	size_t len, size; /* in use, and there */
 };
@@ -156,6 +160,14 @@ void replica_serve(struct core *c, struct db *db); /* this node has the content 
 void replica_written(struct core *c);		   /* one of c->membership->writing_n has ended */
 /* This node cannot have what the others have: it retires */
 void replica_failed(struct core *c, const struct db *db, enum reason why, const char *what);
+
+/* finish.c */
+/* This node holds a commit that it may have to store without a decision */
+bool finish_applies(const struct core *c, const struct db *db);
+/* ... and has to, now that the plan is known */
+bool finish_is_due(const struct core *c, const struct db *db);
+void finish_holding_send(struct core *c);
+int finish_holding_in(struct core *c, struct member *m, uint8_t type, struct cursor *s);
 
 /* transfer.c */
 void transfer_begin(struct core *c, struct db *db, struct pnn source); /* fetches r->coming */

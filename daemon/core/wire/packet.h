@@ -10,7 +10,7 @@ struct node;
 
 /* Between nodes. 1 was what came before the first release. */
 #define CORE_PROTOCOL_MIN 2
-#define CORE_PROTOCOL_MAX 13
+#define CORE_PROTOCOL_MAX 14
 #define PROTOCOL_HISTORY  6 /* from here on members send HISTORY */
 #define PROTOCOL_ENCRYPT  7 /* ... can encrypt their connections */
 #define PROTOCOL_ADDRESS  8 /* ... send STATE anew when their address changes */
@@ -23,6 +23,7 @@ struct node;
 #define PROTOCOL_DELTA	12 /* ... know DELTA and NO_DELTA */
 #define PROTOCOL_UPKEEP 13 /* ... know WITNESSED and LOWERED, and that the witness may lag */
 #define PROTOCOL_LEND	13 /* ... lend no pushed record, and vacuum lent ones */
+#define PROTOCOL_FINISH 14 /* ... answer ABORT, and finish the commit of a lost coordinator */
 /* Used when all members know it: 3: LINKS (link.c); 4: WIPE (wipe.c); with those that do: 3: DRAIN (drain.c);
  * 5: PROBE (probe.c) */
 

@@ -325,7 +325,7 @@ static void test_numbers(void **state)
 {
 	(void)state;
 	assert_int_equal(CORE_PROTOCOL_MIN, 2);
-	assert_int_equal(CORE_PROTOCOL_MAX, 13);
+	assert_int_equal(CORE_PROTOCOL_MAX, 14);
 	assert_int_equal(PACKET_ACK, 1);
 	assert_int_equal(PACKET_LOCATION, 11);
 	assert_int_equal(PACKET_FOREIGN, 16);
