@@ -151,8 +151,8 @@ enum ipc_type {
 	IPC_WORK_REPLACE, /* ... BEFORE: all records become these (worker_transfer.h) */
 	/* BEFORE: u32 1: keep a copy first, u32 n, n x past (history_file.h); u32 hash size: if not 0, the file is
 	   damaged, and all is done in a new one beside it (save.h); u32 enum ipc_write, u64 position: in the log, as the
-	   last IPC_WORK_DONE had it, or the bytes that were spooled before these. It may end at each semicolon, or be
-	   missing. */
+	   last IPC_WORK_DONE had it, or the bytes that were spooled before these; bytes: the data, in place of
+	   IPC_WORK_DATA, for a worker that has reported has_room. It may end at each semicolon, or be missing. */
 	IPC_WORK_MEND, /* ... (total is 0): what a rolled back commit has left is filled with 0 */
 	IPC_WORK_DUMP, /* ... (total is 0), u32 chain: a batch from there on; if that is missing, all. Answered by
 			  IPC_WORK_PART first */
@@ -172,7 +172,8 @@ enum ipc_type {
 			       told */
 	IPC_WORK_PART,	    /* u64 cookie, bytes: of a whole database */
 	IPC_WORK_DONE, /* u64 cookie, u32 errno, u64 position: in the log, or the next chain; if known, u64
-			       checksum: of the database that was written, or of the batch */
+			       checksum: of the database that was written, or of the batch; u8 has_room, if a small commit
+			       would pass the check of free space */
 	IPC_WORK_KEPT, /* u64 cookie: the copy that IPC_WORK_REPLACE wants is on disk */
 	/* reclock helper, TDB worker -> engine, at any time */
 	IPC_LOG = 256, /* u32 level (syslog's, and LOG_LEVEL_TRACE), text: to be logged */

@@ -258,16 +258,16 @@ int space_for_replace(int fd, uint64_t records_bytes)
 	return rc == 0 && free_bytes < replace_bytes(file_bytes, records_bytes) ? -ENOSPC : rc;
 }
 
-bool space_for_log(int fd, uint64_t log_bytes, bool has_log)
+bool space_for_log(int fd, uint64_t log_bytes, bool has_log, uint64_t *file_bytes)
 {
-	uint64_t file_bytes, free_bytes, needed;
+	uint64_t free_bytes, needed;
 
-	if (file_space(fd, &file_bytes, &free_bytes) != 0)
+	if (file_space(fd, file_bytes, &free_bytes) != 0)
 		return false;
-	needed = log_bytes + 2 * commit_bytes(file_bytes, log_bytes);
+	needed = log_bytes + 2 * commit_bytes(*file_bytes, log_bytes);
 	/* A new log must leave enough space not to cause a warning */
 	if (!has_log)
-		needed += file_bytes + LOW_TIMES * commit_bytes(file_bytes, RECORD_BYTES);
+		needed += *file_bytes + LOW_TIMES * commit_bytes(*file_bytes, RECORD_BYTES);
 	return free_bytes >= needed;
 }
 

@@ -9,6 +9,7 @@
 #include <pthread.h>
 #include <stdint.h>
 #include <string.h>
+#include "lib/slice.h"
 
 #define TDB_HEADER_BYTES    168U
 #define TDB_MAGIC_TEXT	    "TDB file\n"
@@ -41,6 +42,16 @@ static inline uint32_t tdb_word(const uint8_t *bytes, size_t offset)
 
 	memcpy(&v, bytes + offset, sizeof(v));
 	return v;
+}
+
+/* libtdb's hash of old, before it took lookup3; a file has one of the two for all keys */
+static inline uint32_t tdb_hash_old(struct slice key)
+{
+	uint32_t value = 0x238F13AFU * (uint32_t)key.len;
+
+	for (uint32_t i = 0; i < key.len; i++)
+		value += (uint32_t)key.p[i] << (i * 5 % 24);
+	return 1103515243U * value + 12345U;
 }
 
 #endif

@@ -94,6 +94,8 @@ struct core_ops {
 	 * part of what another node has sent, of a newer cookie: forget the older; with is_last:
 	 * replace the file's content by them as one transaction, then core_transfer_written(). */
 	void (*db_content)(void *world, uint32_t db_id, struct core_content *content);
+	/* Whether it is known without a check that there is space for these records; may be NULL */
+	bool (*commit_fits)(void *world, uint32_t db_id, size_t records_bytes);
 	void (*commit_check)(void *world, uint32_t db_id, uint64_t ticket, struct slice records,
 			     bool is_lost);
 	void (*commit_apply)(void *world, uint32_t db_id, uint64_t ticket,

@@ -174,6 +174,11 @@ static void op_db_content(void *world, uint32_t db_id, struct core_content *cont
 	store_db_content(world, db_id, content);
 }
 
+static bool op_commit_fits(void *world, uint32_t db_id, size_t records_bytes)
+{
+	return store_commit_fits(world, db_id, records_bytes);
+}
+
 static void op_commit_check(void *world, uint32_t db_id, uint64_t ticket, struct slice records,
 			    bool is_lost)
 {
@@ -374,6 +379,7 @@ const struct core_ops engine_ops = {
 	.traverse_read = op_traverse_read,
 	.traverse_cancel = op_traverse_cancel,
 	.db_content = op_db_content,
+	.commit_fits = op_commit_fits,
 	.commit_check = op_commit_check,
 	.commit_apply = op_commit_apply,
 	.transfer_send = op_transfer_send,

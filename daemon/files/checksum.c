@@ -74,12 +74,11 @@ static int checksum_compute(struct tdb_context *tdb, uint64_t *sum)
 	return n < 0 ? -EIO : 0;
 }
 
-/* False: cotdb has not committed to the file, so its records may change while the version in it stays */
-static bool header_make(struct tdb_context *tdb, uint64_t sum, uint8_t header[RECORD_HEADER_SIZE])
+bool checksum_header(const struct core_content *version, uint64_t sum,
+		     uint8_t header[RECORD_HEADER_SIZE])
 {
-	const struct core_content version = records_name(tdb);
-	const uint64_t sealed[] = { sum, (uint64_t)version.tag << 32 | version.generation,
-				    version.seq };
+	const uint64_t sealed[] = { sum, (uint64_t)version->tag << 32 | version->generation,
+				    version->seq };
 	uint64_t seal = hash_of(sealed, sizeof(sealed));
 	struct writer w = writer_of(header, RECORD_HEADER_SIZE);
 
@@ -88,7 +87,14 @@ static bool header_make(struct tdb_context *tdb, uint64_t sum, uint8_t header[RE
 	writer_u32(&w, (uint32_t)seal);
 	writer_u32(&w, 0); /* flags */
 	writer_u32(&w, (uint32_t)(seal >> 32));
-	return version.generation != 0 && version.seq != 0;
+	return version->generation != 0 && version->seq != 0;
+}
+
+static bool header_make(struct tdb_context *tdb, uint64_t sum, uint8_t header[RECORD_HEADER_SIZE])
+{
+	const struct core_content version = records_name(tdb);
+
+	return checksum_header(&version, sum, header);
 }
 
 static int header_copy(TDB_DATA key, TDB_DATA value, void *to)

@@ -20,6 +20,11 @@ uint64_t checksum_of_record(TDB_DATA key, TDB_DATA value);
 /* The same for the file's record with this key; 0 if there is none */
 uint64_t checksum_of_key(struct tdb_context *tdb, struct slice key);
 
+/* The value of its record. False: cotdb has not committed to a file of that version, so its records may change while the
+ * version stays, and it gets no checksum. */
+bool checksum_header(const struct core_content *version, uint64_t sum,
+		     uint8_t header[RECORD_HEADER_SIZE]);
+
 /* Whether the file has a checksum for its current version, which is *sum then */
 bool checksum_is_stored(struct tdb_context *tdb, uint64_t *sum);
 /* The stored checksum; without one, all records are read. 0 or -EIO */

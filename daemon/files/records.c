@@ -22,6 +22,12 @@ struct core_content records_name_of(struct slice value)
 	return name;
 }
 
+void records_name_set(uint8_t value[SEQUENCE_BYTES], uint32_t generation, uint32_t tag)
+{
+	memcpy(value + GENERATION_OFFSET, &generation, sizeof(generation));
+	memcpy(value + TAG_OFFSET, &tag, sizeof(tag));
+}
+
 static int sequence_copy(TDB_DATA key, TDB_DATA value, void *to)
 {
 	(void)key;
@@ -83,8 +89,7 @@ int records_rename(struct tdb_context *tdb, uint32_t generation, uint32_t tag)
 	uint8_t value[SEQUENCE_BYTES] = { 0 };
 
 	(void)tdb_parse_record(tdb, records_data(records_sequence_key()), sequence_copy, value);
-	memcpy(value + GENERATION_OFFSET, &generation, sizeof(generation));
-	memcpy(value + TAG_OFFSET, &tag, sizeof(tag));
+	records_name_set(value, generation, tag);
 	return records_store(tdb, records_sequence_key(), slice_of(value, sizeof(value)));
 }
 

@@ -31,6 +31,7 @@ struct core_content records_name_of(struct slice value);
 struct core_content records_name(struct tdb_context *tdb);
 /* The same outside a transaction, where a failed lock would otherwise look like a missing record. 0 or -EIO */
 int records_name_read(struct tdb_context *tdb, struct core_content *name);
+void records_name_set(uint8_t value[SEQUENCE_BYTES], uint32_t generation, uint32_t tag);
 
 /* Calls f for each record of a rec_buffer, until it fails. 0, -EBADMSG, or f's result */
 int records_each(struct slice records, int (*f)(void *arg, const struct ctdb_rec_data *r),

@@ -139,16 +139,6 @@ static int free_list_follow(struct judge *j)
 	return 0;
 }
 
-/* libtdb's hash of old, before it took lookup3; a file has one of the two for all keys */
-static uint32_t hash_old(const unsigned char *key, uint32_t len)
-{
-	uint32_t value = 0x238F13AFU * len;
-
-	for (uint32_t i = 0; i < len; i++)
-		value += (uint32_t)key[i] << (i * 5 % 24);
-	return 1103515243U * value + 12345U;
-}
-
 static int record_look(struct judge *j, uint32_t at, const struct piece *p, uint32_t chain)
 {
 	const unsigned char *bytes = j->base + at + sizeof(*p);
@@ -164,7 +154,7 @@ static int record_look(struct judge *j, uint32_t at, const struct piece *p, uint
 	j->v->records_n++;
 	j->v->records_bytes += sizeof(*p) + p->len;
 	return p->hash == jenkins_hash(slice_of(bytes, p->key_len)) ||
-		       p->hash == hash_old(bytes, p->key_len)
+		       p->hash == tdb_hash_old(slice_of(bytes, p->key_len))
 		   ? 0
 		   : judge_fail(j, "a record's hash does not match its key");
 }
@@ -533,7 +523,7 @@ int store_judge_find(int fd, struct slice key, void *value, size_t len, size_t *
 		return rc;
 	j.file = map;
 	if (header_read(&j) == 0) {
-		*at = chain_find(&j, hash_old(key.p, (uint32_t)key.len), key, value, len);
+		*at = chain_find(&j, tdb_hash_old(key), key, value, len);
 		if (*at == 0)
 			*at = chain_find(&j, jenkins_hash(key), key, value, len);
 	}

@@ -37,7 +37,12 @@ struct wal_paths {
 
 static void paths_make(struct wal_paths *p, const char *path)
 {
-	path_with_suffix(path, "", p->file);
+	char target;
+
+	if (readlink(path, &target, 1) < 0 && errno == EINVAL)
+		(void)snprintf(p->file, sizeof(p->file), "%.4096s", path);
+	else
+		path_with_suffix(path, "", p->file);
 	(void)snprintf(p->log, sizeof(p->log), "%.4096s" WAL_SUFFIX, p->file);
 	(void)snprintf(p->checkpoint, sizeof(p->checkpoint), "%.4096s" WAL_CHECKPOINT_SUFFIX,
 		       p->file);
@@ -133,6 +138,17 @@ static int wal_checkpoint(const struct wal_file *f, const struct wal_paths *p,
 	return rc;
 }
 
+/* Only the process that works on the log writes the file, so it can read without a lock. libtdb refuses the mark if it
+ * has to roll a transaction back first (tdb_allrecord_lock()). */
+static int version_read(struct tdb_context *tdb, struct core_content *version)
+{
+	if (tdb_lockall_mark(tdb) != 0)
+		return records_name_read(tdb, version);
+	*version = records_name(tdb);
+	(void)tdb_lockall_unmark(tdb);
+	return 0;
+}
+
 int wal_append(struct tdb_context *tdb, const struct core_change *change, uint64_t *at)
 {
 	struct core_content now;
@@ -144,7 +160,7 @@ int wal_append(struct tdb_context *tdb, const struct core_change *change, uint64
 
 	paths_make(&p, tdb_name(tdb));
 	*at = 0;
-	rc = records_name_read(tdb, &now);
+	rc = version_read(tdb, &now);
 	if (rc == 0)
 		rc = wal_file_open(&f, p.log, O_RDWR);
 	if (rc != 0)

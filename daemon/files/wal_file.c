@@ -27,7 +27,7 @@
 /* libtdb saves three pages for each record that a transaction changes, and a large file has little space for them */
 #define TRANSACTION_BYTES (WAL_BYTES / 4)
 
-enum { HEADER_MAX = 256, ENTRY_HEAD = 52, ENTRY_DELETES = 1 };
+enum { HEADER_MAX = 256, ENTRY_HEAD = 52, ENTRY_DELETES = 1, READ_AHEAD_BYTES = 16 * WAL_BLOCK };
 
 /* ---- the header ---- */
 
@@ -97,6 +97,22 @@ static uint64_t entry_bytes(uint64_t records_bytes)
 	return (ENTRY_HEAD + records_bytes + WAL_BLOCK - 1) / WAL_BLOCK * WAL_BLOCK;
 }
 
+static int bytes_write(int fd, uint64_t at, const uint8_t *p, size_t len)
+{
+	while (len > 0) {
+		const ssize_t n = pwrite(fd, p, len, (off_t)at);
+
+		if (n <= 0 && (n == 0 || errno != EINTR))
+			return n == 0 ? -EIO : -errno;
+		if (n > 0) {
+			p += n;
+			at += (size_t)n;
+			len -= (size_t)n;
+		}
+	}
+	return 0;
+}
+
 int wal_file_write(const struct wal_file *f, uint64_t *at, const struct core_content *before,
 		   const struct core_change *change, uint32_t checkpoint_bytes)
 {
@@ -119,12 +135,12 @@ int wal_file_write(const struct wal_file *f, uint64_t *at, const struct core_con
 	writer_u64(&w, sum_of(f, records.len > 0 ? records.p : zeros, records.len));
 	writer_u64(&w, sum_of(f, block, w.len));
 	writer_bytes(&w, records.p, here);
-	rc =
-	    lseek(f->fd, (off_t)*at, SEEK_SET) < 0 ? -errno : fd_write(f->fd, block, sizeof(block));
+	rc = bytes_write(f->fd, *at, block, sizeof(block));
 	if (rc == 0 && here < records.len)
-		rc = fd_write(f->fd, records.p + here, records.len - here);
+		rc = bytes_write(f->fd, *at + WAL_BLOCK, records.p + here, records.len - here);
 	if (rc == 0 && here < records.len)
-		rc = fd_write(f->fd, zeros, bytes - ENTRY_HEAD - records.len);
+		rc = bytes_write(f->fd, *at + ENTRY_HEAD + records.len, zeros,
+				 bytes - ENTRY_HEAD - records.len);
 	if (rc == 0 && fdatasync(f->fd) != 0)
 		rc = -errno;
 	if (rc == 0)
@@ -132,12 +148,37 @@ int wal_file_write(const struct wal_file *f, uint64_t *at, const struct core_con
 	return rc;
 }
 
-/* -ENODATA: the file is too short */
-static int bytes_read(int fd, uint64_t at, void *to, size_t len)
-{
-	ssize_t n = lseek(fd, (off_t)at, SEEK_SET) < 0 ? -errno : fd_read(fd, to, len);
+/* Reads ahead if it has a buffer, so that a replay needs no system call for each entry */
+struct reader {
+	const struct wal_file *f;
+	uint8_t *buffer; /* READ_AHEAD_BYTES, or NULL */
+	uint64_t at;
+	size_t len;
+};
 
-	return n < 0 ? (int)n : (size_t)n < len ? -ENODATA : 0;
+static ssize_t bytes_read(int fd, uint64_t at, void *to, size_t len)
+{
+	return lseek(fd, (off_t)at, SEEK_SET) < 0 ? -errno : fd_read(fd, to, len);
+}
+
+/* -ENODATA: the file is too short */
+static int reader_take(struct reader *r, uint64_t at, void *to, size_t len)
+{
+	ssize_t n;
+
+	if (r->buffer == NULL || len > READ_AHEAD_BYTES) {
+		n = bytes_read(r->f->fd, at, to, len);
+		return n < 0 ? (int)n : (size_t)n < len ? -ENODATA : 0;
+	}
+	if (at < r->at || at + len > r->at + r->len) {
+		n = bytes_read(r->f->fd, at, r->buffer, READ_AHEAD_BYTES);
+		r->at = at;
+		r->len = n < 0 ? 0 : (size_t)n;
+		if (r->len < len || n < 0)
+			return n < 0 ? (int)n : -ENODATA;
+	}
+	memcpy(to, r->buffer + (at - r->at), len);
+	return 0;
 }
 
 struct entry {
@@ -148,13 +189,13 @@ struct entry {
 };
 
 /* -ENODATA: there is no valid entry */
-static int entry_read(const struct wal_file *f, uint64_t at, struct entry *e)
+static int entry_read(struct reader *r, uint64_t at, struct entry *e)
 {
 	uint8_t head[ENTRY_HEAD] = { 0 };
 	struct cursor c = cursor_of(head, sizeof(head));
 	uint64_t sum;
 	uint32_t flags;
-	int rc = bytes_read(f->fd, at, head, sizeof(head));
+	int rc = reader_take(r, at, head, sizeof(head));
 
 	*e = (struct entry){ 0 };
 	if (rc != 0)
@@ -164,7 +205,7 @@ static int entry_read(const struct wal_file *f, uint64_t at, struct entry *e)
 	    cursor_u32(&c, &e->change.tag) || cursor_u32(&c, &flags) ||
 	    cursor_u32(&c, &e->checkpoint_bytes) || cursor_u32(&c, &e->len) ||
 	    cursor_u64(&c, &e->records_sum) || cursor_u64(&c, &sum) ||
-	    sum != sum_of(f, head, sizeof(head) - sizeof(sum)) || e->len > CORE_MAX_COMMIT)
+	    sum != sum_of(r->f, head, sizeof(head) - sizeof(sum)) || e->len > CORE_MAX_COMMIT)
 		return -ENODATA;
 	e->change.deletes = (flags & ENTRY_DELETES) != 0;
 	return 0;
@@ -174,7 +215,7 @@ uint32_t wal_file_checkpoint_bytes(const struct wal_file *f)
 {
 	struct entry e;
 
-	return entry_read(f, WAL_BLOCK, &e) == 0 ? e.checkpoint_bytes : 0;
+	return entry_read(&(struct reader){ .f = f }, WAL_BLOCK, &e) == 0 ? e.checkpoint_bytes : 0;
 }
 
 /* This also reads past a damaged block. The entries of earlier laps have lower sequence numbers. */
@@ -186,7 +227,7 @@ int wal_file_stored(const struct wal_file *f, struct core_content *stored)
 
 	*stored = f->first;
 	for (uint64_t at = WAL_BLOCK; (off_t)at < end; at += entry_bytes(e.len)) {
-		int rc = entry_read(f, at, &e);
+		int rc = entry_read(&(struct reader){ .f = f }, at, &e);
 
 		if (rc != 0)
 			e.len = 0;
@@ -200,14 +241,13 @@ int wal_file_stored(const struct wal_file *f, struct core_content *stored)
 
 /* Stores the entry at *at if it follows tdb's version, and then adds its length to *stored. Advances *at. -ENODATA:
  * there is no complete entry */
-static int entry_replay(const struct wal_file *f, uint64_t *at, struct tdb_context *tdb,
-			size_t *stored)
+static int entry_replay(struct reader *r, uint64_t *at, struct tdb_context *tdb, size_t *stored)
 {
 	const struct core_content now = records_name(tdb);
 	uint64_t records_at = *at + ENTRY_HEAD;
 	uint8_t *records;
 	struct entry e;
-	int rc = entry_read(f, *at, &e);
+	int rc = entry_read(r, *at, &e);
 
 	*at += entry_bytes(e.len);
 	if (rc != 0 || !content_is_same(&e.before, &now))
@@ -216,10 +256,10 @@ static int entry_replay(const struct wal_file *f, uint64_t *at, struct tdb_conte
 	if (records == NULL)
 		return -ENOMEM;
 	e.change.records = slice_of(records, e.len);
-	rc = bytes_read(f->fd, records_at, records, e.len);
+	rc = reader_take(r, records_at, records, e.len);
 	if (rc == 0)
-		rc = e.records_sum == sum_of(f, records, e.len) ? records_change(tdb, &e.change)
-								: -ENODATA;
+		rc = e.records_sum == sum_of(r->f, records, e.len) ? records_change(tdb, &e.change)
+								   : -ENODATA;
 	free(records);
 	*stored += e.len;
 	return rc;
@@ -227,6 +267,8 @@ static int entry_replay(const struct wal_file *f, uint64_t *at, struct tdb_conte
 
 int wal_file_replay(const struct wal_file *f, struct tdb_context *tdb)
 {
+	uint8_t buffer[READ_AHEAD_BYTES];
+	struct reader r = { .f = f, .buffer = buffer };
 	uint64_t at = WAL_BLOCK;
 	bool is_over = false;
 	int rc = 0;
@@ -237,7 +279,7 @@ int wal_file_replay(const struct wal_file *f, struct tdb_context *tdb)
 		if (tdb_transaction_start(tdb) != 0)
 			return tdb_rc(tdb);
 		while (rc == 0 && stored < TRANSACTION_BYTES)
-			rc = entry_replay(f, &at, tdb, &stored);
+			rc = entry_replay(&r, &at, tdb, &stored);
 		is_over = rc == -ENODATA;
 		rc = records_end(tdb, is_over ? 0 : rc);
 	}

@@ -37,6 +37,7 @@ static void tdb_says(struct tdb_context *tdb, enum tdb_debug_level level, const 
 
 static void file_close(struct worker_cache *c, struct worker_file *f)
 {
+	inplace_unmap(&f->map);
 	tdb_close(f->tdb);
 	free(f->path);
 	*f = c->files[--c->n];

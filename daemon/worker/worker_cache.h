@@ -10,10 +10,12 @@
 #include <stddef.h>
 #include <sys/types.h>
 #include <tdb.h>
+#include "daemon/files/inplace.h"
 
 struct worker_file {
 	char *path;
 	struct tdb_context *tdb;
+	struct inplace_map map;
 	dev_t dev;
 	ino_t ino;
 	size_t used_at;

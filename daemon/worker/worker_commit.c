@@ -2,7 +2,7 @@
 /*
  * worker_commit.c: see worker_commit.h. libtdb's transactions make a commit all or nothing for the clients, also when
  * this process is killed. By themselves they wait for the disk four times. So a commit goes through the log (wal.h),
- * and libtdb does not wait at all; where the log is of no use, or has no room, it is closed.
+ * and the file is not synced at all; where the log is of no use, or has no room, it is closed.
  */
 #include "worker_commit.h"
 
@@ -96,12 +96,13 @@ int worker_check(struct tdb_context *tdb, struct slice records, bool keeps)
 
 void worker_log_begin(struct tdb_context *tdb, struct slice records, uint64_t *log_at)
 {
+	uint64_t file_bytes;
 	int rc;
 
 	/* A large commit would be written three times, to save three waits */
 	if (*log_at != 0 || records.len >= WAL_BYTES ||
 	    !tdb_exists(tdb, records_data(records_sequence_key())) ||
-	    !space_for_log(tdb_fd(tdb), records.len + WAL_BYTES, false))
+	    !space_for_log(tdb_fd(tdb), records.len + WAL_BYTES, false, &file_bytes))
 		return;
 	rc = wal_begin(tdb, log_at);
 	if (rc != 0 && rc != -EEXIST)
@@ -118,32 +119,41 @@ static bool is_quickly_copied(struct tdb_context *tdb)
 	return fstat(tdb_fd(tdb), &st) == 0 && st.st_size <= WAL_SLOW_COPY_BYTES;
 }
 
-static int apply_logged(struct tdb_context *tdb, const struct core_change *change)
+static int apply_logged(struct tdb_context *tdb, const struct core_change *change,
+			uint64_t file_bytes, struct worker_apply *a)
 {
 	int rc;
 
+	a->has_checksum = inplace_map(a->map, tdb_fd(tdb), file_bytes) &&
+			  small_commit(tdb, a->map, change, &a->checksum);
+	if (a->has_checksum)
+		return 0;
 	tdb_add_flags(tdb, TDB_NOSYNC);
 	rc = records_commit(tdb, change);
 	tdb_remove_flags(tdb, TDB_NOSYNC);
 	return rc;
 }
 
-int worker_apply(struct tdb_context *tdb, const struct core_change *change, uint64_t *log_at)
+int worker_apply(struct tdb_context *tdb, const struct core_change *change, struct worker_apply *a)
 {
+	uint64_t *log_at = a->log_at, file_bytes;
 	int rc;
 
+	a->has_checksum = a->has_room = false;
 	if (log_at == NULL)
 		return records_commit(tdb, change);
 	rc = *log_at == 0 ? wal_close(tdb) : 0; /* that of a worker that was killed */
 	if (rc != 0)
 		return rc;
-	if (!change->is_whole && is_quickly_copied(tdb))
+	if (!change->is_whole && *log_at == 0 && is_quickly_copied(tdb))
 		worker_log_begin(tdb, change->records, log_at);
 	if (!change->is_whole && *log_at != 0 &&
-	    space_for_log(tdb_fd(tdb), change->records.len + WAL_BYTES, true)) {
+	    space_for_log(tdb_fd(tdb), change->records.len + WAL_BYTES, true, &file_bytes)) {
 		rc = wal_append(tdb, change, log_at);
 		if (rc == 0)
-			rc = apply_logged(tdb, change);
+			rc = apply_logged(tdb, change, file_bytes, a);
+		/* The log needs far more free space than worker_check() asks of a small commit */
+		a->has_room = rc == 0 && file_bytes < SPACE_FILE_LIMIT / 2;
 		if (rc == 0)
 			return 0;
 		/* One that libtdb refuses must not stay in the log, where each recovery would fail at it */

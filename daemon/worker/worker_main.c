@@ -45,7 +45,8 @@ struct work {
 	struct worker_read read;
 	uint64_t total; /* IPC_WORK_CHECK and the like */
 	struct worker_write write;
-	bool is_batch; /* IPC_WORK_DUMP, from read.chain on */
+	bool is_batch;	       /* IPC_WORK_DUMP, from read.chain on */
+	struct slice attached; /* the data, if it is in the same packet */
 	uint8_t *data;
 };
 
@@ -173,11 +174,15 @@ static int work_read(const struct work *work, struct worker_file *f)
 static int work_receive(struct work *work)
 {
 	static uint8_t buf[IPC_MAX];
-	size_t len = 0;
+	size_t len = work->attached.len;
 
+	if (len > work->total)
+		return -EBADMSG;
 	work->data = malloc(work->total + 1);
 	if (work->data == NULL)
 		return -ENOMEM;
+	if (len > 0)
+		memcpy(work->data, work->attached.p, len);
 	while (len < work->total) {
 		struct cursor c;
 		struct slice part;
@@ -202,6 +207,8 @@ static int answer_done(const struct work *work, int rc, uint64_t position, const
 	writer_u64(&w, position);
 	if (checksum != NULL)
 		writer_u64(&w, *checksum);
+	if (checksum != NULL && work->write.apply.has_room)
+		writer_u8(&w, true);
 	return ipc_send(IPC_FD, &w);
 }
 
@@ -236,31 +243,33 @@ static bool written_checksum(struct worker *wk, const struct work *work, uint64_
 	       checksum_get(f->tdb, checksum) == 0;
 }
 
-/* tdb: NULL if the file is damaged, or not needed */
-static int work_write(struct worker *wk, const struct work *work, struct tdb_context *tdb)
+/* f: NULL if the file is damaged, or not needed */
+static int work_write(struct worker *wk, struct work *work, struct worker_file *f)
 {
-	struct worker_write w = work->write;
-	uint64_t checksum;
+	struct worker_write *w = &work->write;
+	bool has_checksum;
 	int rc;
 
-	w.path = work->path;
-	w.tdb = tdb;
-	w.tdb_flags = (int)work->tdb_flags;
-	w.change.records = slice_of(work->data, work->total);
-	w.kept = answer_kept;
-	w.arg = (void *)(uintptr_t)work;
-	if (tdb != NULL && (work->tdb_flags & TDB_SEQNUM) != 0)
-		tdb_enable_seqnum(tdb); /* since the file was opened, perhaps */
+	w->path = work->path;
+	w->tdb = f != NULL ? f->tdb : NULL;
+	w->apply.map = f != NULL ? &f->map : NULL;
+	w->tdb_flags = (int)work->tdb_flags;
+	w->change.records = slice_of(work->data, work->total);
+	w->kept = answer_kept;
+	w->arg = work;
+	if (f != NULL && (work->tdb_flags & TDB_SEQNUM) != 0)
+		tdb_enable_seqnum(f->tdb); /* since the file was opened, perhaps */
 	if (work->type == IPC_WORK_CHECK)
-		rc = worker_write_check(&w);
+		rc = worker_write_check(w);
 	else if (work->type == IPC_WORK_APPLY)
-		rc = worker_write_commit(&w);
+		rc = worker_write_commit(w);
 	else if (work->type == IPC_WORK_BUILD)
-		rc = worker_write_build(&w);
+		rc = worker_write_build(w);
 	else
-		rc = worker_write_content(&w);
-	return answer_done(work, rc, w.position,
-			   rc == 0 && written_checksum(wk, work, &checksum) ? &checksum : NULL);
+		rc = worker_write_content(w);
+	has_checksum =
+	    rc == 0 && (w->apply.has_checksum || written_checksum(wk, work, &w->apply.checksum));
+	return answer_done(work, rc, w->position, has_checksum ? &w->apply.checksum : NULL);
 }
 
 /* What reads or writes whole databases does not run before the clients, as all else of the daemon does.
@@ -272,7 +281,7 @@ static bool work_is_bulk(enum ipc_type type)
 	       type == IPC_WORK_MEND;
 }
 
-static int work_do_now(struct worker *wk, const struct work *work)
+static int work_do_now(struct worker *wk, struct work *work)
 {
 	struct worker_file *f;
 	int rc;
@@ -307,11 +316,11 @@ static int work_do_now(struct worker *wk, const struct work *work)
 	case IPC_WORK_DUMP:
 		return work_dump(work, f);
 	default:
-		return work_write(wk, work, f->tdb);
+		return work_write(wk, work, f);
 	}
 }
 
-static int work_do(struct worker *wk, const struct work *work)
+static int work_do(struct worker *wk, struct work *work)
 {
 	bool is_lowered = wk->nice < 0 && work_is_bulk(work->type);
 	int rc;
@@ -367,7 +376,8 @@ static int rest_decode(struct cursor *c, struct work *work)
 	case IPC_WORK_CHECK:
 	case IPC_WORK_APPLY:
 	case IPC_WORK_REPLACE:
-		return write_decode(c, work->type, &work->write);
+		return write_decode(c, work->type, &work->write) ||
+		       (c->left > 0 && cursor_block(c, IPC_MAX, &work->attached));
 	case IPC_WORK_DUMP:
 		work->is_batch = c->left > 0;
 		return work->is_batch ? cursor_u32(c, &work->read.chain) : 0;

@@ -93,8 +93,9 @@ int worker_write_commit(struct worker_write *w)
 
 	if (rc != 0)
 		return rc;
+	w->apply.log_at = w->may_log ? &w->position : NULL;
 	if (w->tdb != NULL)
-		return worker_apply(w->tdb, &w->change, w->may_log ? &w->position : NULL);
+		return worker_apply(w->tdb, &w->change, &w->apply);
 	rc = shape_build(successor_of(w->path, successor), w->new_chains, w->tdb_flags, commit_fill,
 			 &w->change);
 	return successor_install(w, rc);

@@ -4,7 +4,7 @@
 #define COTDB_WORKER_WRITE_H
 
 #include "daemon/files/history_file.h"
-#include "daemon/files/records.h"
+#include "worker_commit.h"
 
 /* A job's parameters, as described in ipc.h */
 struct worker_write {
@@ -16,6 +16,7 @@ struct worker_write {
 	bool keeps, has_past, may_log, may_rename, is_built, installs;
 	struct history_of past;
 	uint64_t position;
+	struct worker_apply apply;
 	int (*kept)(void *arg); /* called when the saved file is on disk */
 	void *arg;
 };

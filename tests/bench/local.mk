@@ -3,6 +3,10 @@ noinst_PROGRAMS += tests/bench/delay-line
 tests_bench_delay_line_SOURCES = tests/bench/delay-line.c
 tests_bench_delay_line_LDADD =
 
+noinst_PROGRAMS += tests/bench/commit-limit
+tests_bench_commit_limit_SOURCES = tests/bench/commit-limit.c
+tests_bench_commit_limit_LDADD =
+
 # Three engines in one process, for test-instructions
 noinst_PROGRAMS += tests/bench/operations
 tests_bench_operations_SOURCES = tests/bench/engine_main.c tests/bench/engines.c tests/bench/engines.h \

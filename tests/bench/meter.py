@@ -3,6 +3,9 @@
 import contextlib
 import os
 import re
+import subprocess
+import tempfile
+from collections.abc import Iterator
 
 from harness import base
 
@@ -65,3 +68,14 @@ class Used:
     def end(self):
         """Microseconds of cotdb, of corosync, bytes"""
         return [now - then for now, then in zip(self.now(), self.begin)]
+
+
+@contextlib.contextmanager
+def memory_directory() -> Iterator[str]:
+    """A new tmpfs: a sandbox is not allowed in those that there are"""
+    with tempfile.TemporaryDirectory(prefix="cotdb-bench-") as directory:
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "mode=755", "bench", directory], check=True)
+        try:
+            yield directory
+        finally:
+            subprocess.run(["umount", "--lazy", directory])

@@ -19,8 +19,9 @@ class Server:
     def __init__(self, directory: str, kind: str, nodes: int, installed: str, options: list[str]) -> None:
         """Begins to start it. It is named after its directory. kind and options are those of smb.py."""
         self.name, self.directory = os.path.basename(directory), directory
-        self.nodes = [f"node{k}" for k in range(1, nodes + 1)]
-        self.addresses = [f"10.77.0.{k}" for k in range(1, nodes + 1)]
+        numbers = [1] * nodes if kind == "plain" else list(range(1, nodes + 1))     # where each client goes
+        self.nodes = [f"node{k}" for k in sorted(set(numbers))]
+        self.addresses = [f"10.77.0.{k}" for k in numbers]
         self.kind = kind
         self.desktops: Desktops | None = None
         os.mkdir(directory)
@@ -59,6 +60,9 @@ class Server:
         """Adds them to smb.conf. They hold for new connections."""
         self.on_all(f"printf %s {shlex.quote(lines)} >>/etc/samba/smb.conf")
 
+    def start_smbd(self) -> None:
+        self.on_all("smbd -D && until ss -Hltn sport = 445 | grep -q .; do sleep 0.1; done")
+
     def upgrade(self, installed: str) -> None:
         self.stop("smbd")
         self.stop("winbindd")
@@ -66,7 +70,8 @@ class Server:
         for node in self.nodes:
             self.sandbox("install", node, installed)
         self.sandbox("daemon")
-        self.on_all("smbd -D && winbindd -D && until ss -Hltn sport = 445 | grep -q .; do sleep 0.1; done")
+        self.on_all("winbindd -D")
+        self.start_smbd()
 
     def keep_desktops(self, count: int) -> None:
         """They stay from round to round, since a thousand logins take long."""

@@ -204,6 +204,7 @@ const struct core_ops vengine_ops = {
 	.traverse_read = vtraverse_read,
 	.traverse_cancel = vtraverse_cancel,
 	.db_content = vreplica_db_content,
+	.commit_fits = vreplica_fits,
 	.commit_check = vreplica_check,
 	.commit_apply = vreplica_apply,
 	.transfer_send = vreplica_send,

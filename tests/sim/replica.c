@@ -173,6 +173,14 @@ static void vreplica_on_checked(struct sim *s, void *object, void *data, uint64_
 	vengine_after(e);
 }
 
+bool vreplica_fits(void *world, uint32_t db_id, size_t records_bytes)
+{
+	struct vengine *e = world;
+
+	(void)db_id, (void)records_bytes;
+	return e->boot_id % 2 == 0 && !sim_is_older(e->sim, e->boot_id);
+}
+
 void vreplica_check(void *world, uint32_t db_id, uint64_t ticket, struct slice records,
 		    bool is_lost)
 {

@@ -195,6 +195,7 @@ $(transport_tests): libtransport_world.a
 # Damaged files, and the log
 files_tests =
 files_tests += tests/unit/daemon/files/test_failing_calls
+files_tests += tests/unit/daemon/files/test_small_commit
 files_tests += tests/unit/daemon/files/test_store_damage
 files_tests += tests/unit/daemon/files/test_store_judge
 files_tests += tests/unit/daemon/files/test_wal_power

@@ -173,6 +173,12 @@ static void prepared_check(struct core *c, struct db *db)
 		prepared_decline(c, db, "the database has that sequence number already");
 		return;
 	}
+	/* All members have the same records, so it is enough that the coordinator looks for conflicts */
+	if (!node_is_self(c, w->coordinator) && !w->is_whole && c->ops->commit_fits != NULL &&
+	    c->ops->commit_fits(c->world, db->db_id, w->len)) {
+		prepared_hold(c, db);
+		return;
+	}
 	prepared_move(c, db, PREPARED_CHECKING, "its sequence number is new");
 	w->ticket = ++c->replicas->ticket;
 	c->ops->commit_check(c->world, db->db_id, w->ticket, slice_of(w->records, w->len),

@@ -16,6 +16,7 @@ struct store_worker {
 	struct store *store;
 	struct channel channel;
 	bool is_retry_armed, is_restarted;
+	bool takes_attached; /* a job's data in the same packet; one of release 0.5 does not */
 	loop_timer retry_timer;
 	unsigned int failures;	     /* starts in a row that have failed, or have not lasted */
 	uint64_t started_ms, cookie; /* of its job; an answer with another cookie is late */
@@ -89,6 +90,7 @@ struct store_job {
 	struct core_change change;	/* IPC_WORK_APPLY: name and is_whole */
 	bool is_new;			/* done in a new file: the database's is damaged */
 	bool has_kept;			/* its worker has saved the old file */
+	bool has_room;			/* from its worker's answer */
 	struct store_before before;	/* of those that write; of a check: keeps */
 	struct store_checksum checksum; /* from its worker's answer */
 	uint8_t *data;
@@ -110,6 +112,7 @@ struct store_db {
 	struct tdb_context *tdb;	   /* NULL: its file is damaged, and not touched */
 	uint64_t records_n, records_bytes; /* persistent: in the file when it was opened */
 	uint64_t log_at;		   /* persistent: as the last worker has left it (wal.h) */
+	uint64_t room_until_ms;		   /* so long a small commit is known to fit */
 	bool is_attached;	      /* by a client of this engine, which may have the file open */
 	bool is_damaged, is_mend_due; /* mend: traces of a rolled back commit are in it */
 	char why[256];		      /* is_damaged */

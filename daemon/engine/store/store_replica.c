@@ -23,6 +23,7 @@
 #include "daemon/common/fatal.h"
 #include "daemon/files/save.h"
 #include "daemon/files/shape.h"
+#include "daemon/files/small_commit.h"
 #include "daemon/files/wal.h"
 #include "daemon/common/journal.h"
 #include "daemon/common/log.h"
@@ -30,6 +31,7 @@
 #define REPLICA_QUEUE 16384 /* packets to a worker: more than the largest commit */
 #define REPLICA_CHUNK (IPC_MAX - 64U)
 #define RECORD_BYTES  128U /* about, on the way: for the number of hash chains */
+#define ROOM_VALID_MS 100U /* how long a worker's word on free space holds */
 #define REPLICA_DEATHS                                                                             \
 	5U /* of workers, one after the other: then the job is given up, for which all nodes wait  \
 	    */
@@ -121,6 +123,8 @@ static void job_done(struct store *s, struct store_job *x, int rc, uint64_t posi
 		db->log_at = position;
 	if (job_writes(x))
 		db->checksum = x->checksum;
+	if (job_writes(x) || rc != 0)
+		db->room_until_ms = rc == 0 && x->has_room ? monotonic_ms() + ROOM_VALID_MS : 0;
 	if (rc != 0 && x->type != IPC_WORK_CHECK)
 		log_error("cannot %s | db=%s error=%s", job_text(x->type), db->name, strerror(-rc));
 	if (rc == 0 && x->has_kept)
@@ -174,6 +178,7 @@ static void job_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
 	struct store_job *x = w->job;
 	uint64_t cookie, position;
 	uint32_t error;
+	uint8_t has_room = 0;
 	struct slice part;
 	char text[512];
 
@@ -196,6 +201,8 @@ static void job_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
 		if (cursor_u64(c, &position) != 0)
 			position = 0;
 		x->checksum.is_known = cursor_u64(c, &x->checksum.sum) == 0;
+		x->has_room = x->checksum.is_known && cursor_u8(c, &has_room) == 0 && has_room != 0;
+		w->takes_attached |= x->has_room;
 		job_done(w->store, x, -(int)error, position);
 	} else if (type == IPC_WORK_FAILED && !cursor_text(c, text, sizeof(text))) {
 		log_error("%s", text);
@@ -232,6 +239,7 @@ static void job_worker_lost(struct store_worker *w)
 	struct store_job *x = w->job;
 
 	w->job = NULL;
+	w->takes_attached = false;
 	if (x != NULL) {
 		x->worker = NULL;
 		x->read_bytes = 0;
@@ -290,12 +298,12 @@ static bool job_is_next(const struct store *s, const struct store_job *x)
 }
 
 /* BEFORE of ipc.h */
-static void job_before_write(struct writer *out, struct store_job *x)
+static void job_before_write(struct writer *out, struct store_job *x, bool is_attached)
 {
 	const struct store_db *db = x->db;
 
 	x->is_new = db->is_damaged && (x->change.is_whole || x->type != IPC_WORK_APPLY);
-	if (!job_writes(x) && !x->before.keeps && !x->is_new && x->flags == 0)
+	if (!job_writes(x) && !x->before.keeps && !x->is_new && x->flags == 0 && !is_attached)
 		return;
 	writer_u32(out, x->before.keeps);
 	writer_u32(out, x->before.has_past);
@@ -304,12 +312,16 @@ static void job_before_write(struct writer *out, struct store_job *x)
 	writer_u32(out, x->is_new ? shape_chains(db->path, x->len / RECORD_BYTES) : 0);
 	writer_u32(out, x->flags | (x->is_new ? IPC_WRITE_INSTALLS : 0U));
 	writer_u64(out, x->type == IPC_WORK_REPLACE ? x->position : db->log_at);
+	if (is_attached)
+		writer_block(out, x->data, x->len);
 }
 
 static int job_send(struct store_worker *w, struct store_job *x)
 {
 	uint8_t buf[IPC_MAX];
 	struct writer out = store_worker_job(w, x->type, x->db, buf);
+	const bool is_attached = w->takes_attached && x->len > 0 && x->len <= SMALL_COMMIT_BYTES &&
+				 (x->type == IPC_WORK_CHECK || x->type == IPC_WORK_APPLY);
 	int rc;
 
 	writer_u64(&out, x->len);
@@ -323,10 +335,10 @@ static int job_send(struct store_worker *w, struct store_job *x)
 	else if (x->type == IPC_WORK_SPOOL || x->type == IPC_WORK_BUILD)
 		writer_u64(&out, x->position);
 	else if (x->type != IPC_WORK_MEND)
-		job_before_write(&out, x);
+		job_before_write(&out, x, is_attached);
 	w->channel.queue_max = REPLICA_QUEUE;
 	rc = channel_send(&w->channel, &out);
-	for (size_t at = 0; at < x->len && rc == 0; at += REPLICA_CHUNK) {
+	for (size_t at = 0; at < x->len && rc == 0 && !is_attached; at += REPLICA_CHUNK) {
 		size_t n = x->len - at < REPLICA_CHUNK ? x->len - at : REPLICA_CHUNK;
 
 		out = ipc_begin(buf, IPC_WORK_DATA);
@@ -401,6 +413,14 @@ bool store_is_writing(const struct store *s)
 }
 
 /* ---- the core's ops ---- */
+
+bool store_commit_fits(struct engine *e, uint32_t db_id, size_t records_bytes)
+{
+	const struct store_db *db = store_db_by_id(e->store, db_id);
+
+	return db != NULL && records_bytes <= SMALL_COMMIT_BYTES &&
+	       monotonic_ms() < db->room_until_ms;
+}
 
 void store_commit_check(struct engine *e, uint32_t db_id, uint64_t ticket, struct slice records,
 			bool is_lost)

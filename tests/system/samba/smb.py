@@ -161,10 +161,10 @@ class RealtimeCtdbd(Ctdbd):
 
 
 class Plain(Samba):
-    """Debian's Samba as it is without a cluster, on one node"""
+    """Debian's Samba as it is without a cluster, on node1. Other nodes only serve the filesystem."""
 
-    def __init__(self, _n=1):
-        super().__init__(1, "--no-pacemaker", "--bare")
+    def __init__(self, n=1, *options):
+        super().__init__(n, "--no-pacemaker", "--bare", *options)
 
     def __enter__(self):
         super().__enter__()

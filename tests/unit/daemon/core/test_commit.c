@@ -376,6 +376,7 @@ static void test_too_large(void **state)
 	assert_int_equal(p.bytes, len);
 	assert_int_equal(p.data.len, 1);
 	core_commit_checked(c, p_id(), w.checking, -EFBIG);
+	assert_int_equal(input(c, PACKET_ABORTED, p.id, NULL, 0, 0), CORE_TAKEN);
 	assert_int_equal(w.committed, 1);
 	assert_int_equal(w.status, COMMIT_TOO_LARGE);
 
@@ -385,6 +386,59 @@ static void test_too_large(void **state)
 	assert_int_equal(w.status, COMMIT_TOO_LARGE);
 	free(buf);
 	core_free(c);
+}
+
+/* The peer may hold the commit, and would store it if this node were lost */
+static void test_refused_when_nobody_holds_it(void **state)
+{
+	struct world w;
+	struct core *c = with_newest_peer(&w);
+	struct packet p;
+
+	(void)state;
+	commit(c, 1, 1);
+	core_commit_checked(c, p_id(), w.checking, -ENOSPC);
+	assert_true(output(c, PACKET_ABORT, &p));
+	assert_int_equal(input(c, PACKET_PREPARED, p.id, NULL, 0, 0), CORE_TAKEN);
+	assert_int_equal(input(c, PACKET_ABORTED, p.id + 1, NULL, 0, 0), CORE_TAKEN);
+	assert_int_equal(w.committed, 0);
+	assert_int_equal(input(c, PACKET_ABORTED, p.id, NULL, 0, 0), CORE_TAKEN);
+	assert_int_equal(w.committed, 1);
+	assert_int_equal(w.status, COMMIT_REFUSED);
+
+	commit(c, 2, 1);
+	assert_true(output(c, PACKET_PREPARE, &p));
+	core_client_gone(c, 2);
+	assert_true(core_is_committing(c, 2));
+	assert_int_equal(input(c, PACKET_ABORTED, p.id, NULL, 0, 0), CORE_TAKEN);
+	assert_false(core_is_committing(c, 2));
+	core_free(c);
+}
+
+/* The plan relies on what this node has reported */
+static void test_nothing_changes_after_state(void **state)
+{
+	uint8_t buf[256];
+	const struct slice records = records_of(buf, sizeof(buf), p_id(), 1);
+
+	(void)state;
+	for (int is_held = 0; is_held < 2; is_held++) {
+		struct world w;
+		struct core *c = with_newest_peer(&w);
+		struct packet p;
+
+		assert_int_equal(input(c, PACKET_PREPARE, 8, records.p, records.len, 1),
+				 CORE_TAKEN);
+		if (is_held)
+			core_commit_checked(c, p_id(), w.checking, 0);
+		view_restart(c, "a test");
+		core_commit_checked(c, p_id(), w.checking, 0);
+		assert_int_equal(output(c, PACKET_PREPARED, &p), is_held);
+		assert_int_equal(input(c, PACKET_ABORT, 8, NULL, 0, 0), CORE_TAKEN);
+		assert_false(output(c, PACKET_ABORTED, &p));
+		assert_int_equal(finish_applies(c, db_get(c, p_id())), is_held);
+		core_free(c);
+	}
 }
 
 /* STATE waits for what is being written, and the client for the next generation */
@@ -605,6 +659,8 @@ int main(void)
 		cmocka_unit_test(test_member),
 		cmocka_unit_test(test_decided_without_corosync),
 		cmocka_unit_test(test_too_large),
+		cmocka_unit_test(test_refused_when_nobody_holds_it),
+		cmocka_unit_test(test_nothing_changes_after_state),
 		cmocka_unit_test(test_view_changes),
 		cmocka_unit_test(test_sends),
 		cmocka_unit_test(test_receives),

@@ -242,6 +242,12 @@ ssize_t write(int fd, const void *p, size_t len)
 	return rc;
 }
 
+ssize_t pwrite(int fd, const void *p, size_t len, off_t at)
+{
+	WATCHED(syscall(SYS_pwrite64, fd, p, len, at));
+	return rc;
+}
+
 int renameat2(int from_directory, const char *from, int to_directory, const char *to,
 	      unsigned int flags)
 {

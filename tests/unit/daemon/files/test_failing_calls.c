@@ -44,8 +44,12 @@ static char saved_path[SAVE_PATH_SIZE];
 static int commit(uint64_t version, bool is_whole, uint64_t *at)
 {
 	struct core_change change = change_to(version, is_whole);
+	struct inplace_map map = { 0 };
+	const int rc =
+	    worker_apply(tdb, &change, &(struct worker_apply){ .log_at = at, .map = &map });
 
-	return worker_apply(tdb, &change, at);
+	inplace_unmap(&map);
+	return rc;
 }
 
 static bool is_there(const char *path)

@@ -38,6 +38,8 @@ static struct lossy_disk disk;
 static struct content answered, coming;
 static struct tdb_context *tdb;
 static uint64_t log_at;
+static struct inplace_map map;
+static struct worker_apply logged = { .log_at = &log_at, .map = &map };
 static unsigned int losses, wrong, first_seed = 1, last_seed = 3;
 
 /* ---- contents ---- */
@@ -168,7 +170,7 @@ static struct core_change change_make(uint32_t n, bool is_whole)
 
 static void apply(const struct core_change *change)
 {
-	assert_int_equal(worker_apply(tdb, change, &log_at), 0);
+	assert_int_equal(worker_apply(tdb, change, &logged), 0);
 	lossy_disk_scan();
 	answered = coming;
 	assert_true(file_has(tdb, &answered));
@@ -198,6 +200,7 @@ static void go_on_after_loss(void)
 {
 	lossy_disk_fail(left);
 	lossy_disk_end();
+	inplace_unmap(&map);
 	(void)tdb_close(tdb);
 	assert_int_equal(renameat2(AT_FDCWD, left, AT_FDCWD, directory, RENAME_EXCHANGE), 0);
 	lossy_disk_begin(&disk);
@@ -253,6 +256,7 @@ static void end(void)
 	char command[128];
 
 	lossy_disk_end();
+	inplace_unmap(&map);
 	(void)tdb_close(tdb);
 	(void)snprintf(command, sizeof(command), "rm -r %s", top);
 	assert_int_equal(system(command), 0);
@@ -329,7 +333,7 @@ static void the_log_stays_when_a_sync_of_the_file_fails(void **state)
 	disk.errors = 1;
 	change = change_make(1, false);
 	worker_log_begin(tdb, change.records, &log_at);
-	assert_int_equal(worker_apply(tdb, &change, &log_at), -EIO);
+	assert_int_equal(worker_apply(tdb, &change, &logged), -EIO);
 	go_on_after_loss();
 	end();
 }

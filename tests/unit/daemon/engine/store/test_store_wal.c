@@ -42,18 +42,23 @@ static void assert_alone(struct world *w)
 	assert_int_equal(files_like(w, "*", NULL, 0), 2); /* with its history */
 }
 
-static uint64_t saved_seq(struct world *w)
+static uint64_t seq_of(const char *path)
 {
-	char saved[320];
-	struct tdb_context *tdb;
+	struct tdb_context *tdb = tdb_open(path, 0, 0, O_RDONLY, 0);
 	uint64_t seq;
 
-	assert_int_equal(files_like(w, ".replaced-*", saved, sizeof(saved)), 1);
-	tdb = tdb_open(saved, 0, 0, O_RDONLY, 0);
 	assert_non_null(tdb);
 	seq = records_name(tdb).seq;
 	(void)tdb_close(tdb);
 	return seq;
+}
+
+static uint64_t saved_seq(struct world *w)
+{
+	char saved[320];
+
+	assert_int_equal(files_like(w, ".replaced-*", saved, sizeof(saved)), 1);
+	return seq_of(saved);
 }
 
 /* As an older release does it */
@@ -255,6 +260,34 @@ static void no_commit_goes_into_a_log_without_a_checkpoint(void **state)
 	assert_alone(w);
 }
 
+static void no_commit_goes_into_a_deleted_log(void **state)
+{
+	struct world *w = *state;
+
+	assert_int_equal(opened(w).seq, 0);
+	commits(w, 1, 3);
+	shell("rm %s" WAL_SUFFIX, path_of(w));
+	commits(w, 4, 4);
+	assert_alone(w);
+	assert_false(store_commit_fits(&w->engine, P, 100));
+}
+
+static void no_commit_goes_into_a_replaced_or_deleted_file(void **state)
+{
+	struct world *w = *state;
+	const char *path;
+
+	assert_int_equal(opened(w).seq, 0);
+	path = path_of(w);
+	commits(w, 1, 3);
+	shell("cp %s %s/copy && mv %s/copy %s", path, w->dir, w->dir, path);
+	commits(w, 4, 4);
+	assert_int_equal(seq_of(path), 4);
+	shell("rm %s", path);
+	assert_int_not_equal(apply(w, 5, 9, 7), 0);
+	assert_false(store_commit_fits(&w->engine, P, 100));
+}
+
 /* Unless the file itself has all of them, by its checksum */
 static void commits_that_cannot_be_recovered_are_damage(void **state)
 {
@@ -392,6 +425,8 @@ static int tests_run(void)
 		WORLD(the_log_of_another_number_counts),
 		WORLD(commits_go_on_when_the_log_cannot_be_written),
 		WORLD(no_commit_goes_into_a_log_without_a_checkpoint),
+		WORLD(no_commit_goes_into_a_deleted_log),
+		WORLD(no_commit_goes_into_a_replaced_or_deleted_file),
 		WORLD(commits_that_cannot_be_recovered_are_damage),
 		WORLD(a_closed_handle_leaves_the_file_if_all_agree),
 		WORLD(a_full_log_is_reused_only_if_the_checkpoint_has_caught_up),
