@@ -79,6 +79,7 @@ libcore_a_SOURCES = \
 	daemon/core/replicas/cold_start_await.c daemon/core/replicas/cold_start_floors.c \
 	daemon/core/replicas/choose.c daemon/core/replicas/choose.h daemon/core/replicas/choose_older.c \
 	daemon/core/replicas/commit.c \
+	daemon/core/replicas/commit_prepare.c \
 	daemon/core/replicas/commit_read.c \
 	daemon/core/replicas/commit_state.c \
 	daemon/core/replicas/db_state.c \

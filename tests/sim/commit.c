@@ -247,6 +247,8 @@ static void vcommitter_begin(struct sim *s, struct vcommitter *c)
 	c->commit = ++s->next_commit;
 	c->is_whole = (random_next(&s->restores) % 10 == 0 && vreplica_is_served(c->e)) ||
 		      vreplica_is_given_up(s, c->e);
+	s->is_conflicting[c->commit % SIM_COMMITS] =
+	    !s->is_healing && !c->is_whole && c->commit % 16 == 0;
 	c->n = c->e->node->pfile.n + 1 + c->is_whole;
 	c->since_us = s->now_us;
 	c->tries = 0;
@@ -389,7 +391,7 @@ void vcommit_ended(void *world, uint64_t client, uint32_t reqid, int status, con
 	/* As a client would: nothing has come between, so it is the same commit once more */
 	core_status(e->core, &now);
 	if (!is_done && e->node->pfile.n + 1 + c->is_whole == c->n &&
-	    (s->is_quiet || sim_chance(s, 60)) &&
+	    !s->is_conflicting[c->commit % SIM_COMMITS] && (s->is_quiet || sim_chance(s, 60)) &&
 	    (now.view != CORE_VIEW_ACTIVE || c->tries++ < 20)) {
 		vcommitter_send(s, c);
 		return;

@@ -5,6 +5,7 @@
  * come to that moment when its engine or its node ends is lost. The engine hears of it later, or
  * never.
  */
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include "lib/payload.h"
@@ -157,6 +158,12 @@ static uint64_t vwrite_us(struct vengine *e)
 
 /* ---- what may be stored --------------------------------------------------------------------- */
 
+/* Every member would decline it. None is made after the faults, when commits have to succeed. */
+static bool vwrite_conflicts(const struct sim *s, const struct vwrite *w)
+{
+	return w->commit != 0 && s->is_conflicting[w->commit % SIM_COMMITS];
+}
+
 static void vreplica_on_checked(struct sim *s, void *object, void *data, uint64_t number)
 {
 	struct vengine *e = object;
@@ -191,6 +198,8 @@ void vreplica_check(void *world, uint32_t db_id, uint64_t ticket, struct slice r
 	vwrite_read(&w, records);
 	if (!e->sim->is_healing && sim_chance(e->sim, 3))
 		w.rc = -17; /* one member has something against it */
+	if (vwrite_conflicts(e->sim, &w))
+		w.rc = -EBADMSG;
 	vwrite_later(e->sim, e, &w, vwrite_us(e), vreplica_on_checked);
 }
 
@@ -228,6 +237,9 @@ static void vreplica_on_apply(struct sim *s, void *object, void *data, uint64_t 
 		vwrite_later(s, e, w, 5000, vreplica_on_apply);
 		return;
 	}
+	if (vwrite_conflicts(s, w))
+		sim_fail(s, "I6 (unchecked)", "node %u stores commit %u, which no check would pass",
+			 e->node->pnn, w->commit);
 	if (w->keeps)
 		vpfile_keep(s, e->node);
 	if (w->is_whole)

@@ -243,8 +243,9 @@ struct sim {
 	bool is_witness_old;	      /* it was put back, and not written since */
 	struct vversion version[SIM_VERSIONS]; /* 0 is the empty database */
 	uint32_t versions_n, first_counting;
-	uint64_t late_write_noticed_us; /* by then the leader has read the witness again */
-	struct core_content given_up;	/* a floor, until the witness has another */
+	uint64_t late_write_noticed_us;	  /* by then the leader has read the witness again */
+	struct core_content given_up;	  /* a floor, until the witness has another */
+	bool is_conflicting[SIM_COMMITS]; /* by the number of the commit */
 	uint32_t losses_accepted;
 	bool accepts_losses;  /* the option accept_loss */
 	bool has_put_back;    /* some disk, to a snapshot */

@@ -13,7 +13,8 @@
  * does not take the record for one of which there is no other copy.
  *
  * A client may wait for an answer (push_wait.c), or take its next commit as the sign that all have the copy: no
- * commit of this node is decided before those pushes are through that were asked for before it (commit.c).
+ * commit of this node reaches the others before those pushes are through that were asked for before it
+ * (commit_prepare.c).
  *
  * A client stores the record with a mark (RECORD_IN_PROGRESS) before it asks, under the chain lock, and
  * lets go then. A request may come first and find the lock free. So a record with the mark is pushed

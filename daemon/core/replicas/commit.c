@@ -4,8 +4,8 @@
  * coordinator; replica.c is the member's part.
  *
  *   WAITING    for quorum and a view in which all is agreed; PAUSED: for the next attempt
- *   PREPARING  PREPARE with the records went to every active member; each answers PREPARED when it
- *              holds them and may store them.
+ *   PREPARING  PREPARE with the records goes to every active member (commit_prepare.c); each
+ *              answers PREPARED when it holds them and may store them.
  *   ABORTING   one has DECLINED, or not answered in time. Members store what they hold if this node
  *              is lost (finish.c), so the client is refused only when all have answered ABORTED.
  *   DECIDED    all have prepared, and were sent DECIDED. Each member stores the records, and
@@ -47,10 +47,8 @@
 #include "floor.h"
 #include "lib/payload.h"
 
-#define COMMIT_RETRY_MS	  20
-#define COMMIT_PART_BYTES (1U << 20)
-#define COMMIT_ORPHAN_MS  60000 /* so long a client that is gone is told to exist */
-#define COMMIT_TIMEOUT(c) ((c)->config.peer_timeout_ms * 3ULL + 1000)
+#define COMMIT_RETRY_MS	 20
+#define COMMIT_ORPHAN_MS 60000 /* so long a client that is gone is told to exist */
 
 static const char overtaken[] = "another commit came before it";
 
@@ -87,41 +85,12 @@ void commit_end(struct core *c, struct commit *m, int status, const char *text)
 	free(m);
 }
 
-static void commit_send(struct core *c, const struct packet *p)
-{
-	for (size_t i = 0; i < c->active.n; i++)
-		packet_send(c, c->active.inc[i].pnn, p);
-}
-
 static void commit_tell(struct core *c, const struct commit *m, uint8_t type)
 {
-	commit_send(c, &(struct packet){ .type = type, .db_id = m->db_id, .id = m->id });
-}
+	const struct packet p = { .type = type, .db_id = m->db_id, .id = m->id };
 
-static void commit_prepare(struct core *c, struct commit *m)
-{
-	const size_t len = m->aim.state == COMMIT_OPENS ? 0 : m->len;
-	size_t part = c->config.part_bytes != 0 ? c->config.part_bytes : COMMIT_PART_BYTES, at = 0;
-	struct packet p = { .type = PACKET_PREPARE_PART,
-			    .db_id = m->db_id,
-			    .id = ++c->replicas->commit_id,
-			    .is_whole = m->is_whole && len > 0,
-			    .bytes = len };
-
-	m->id = p.id;
-	m->until_ms = core_now(c) + COMMIT_TIMEOUT(c);
-	node_set_clear(&m->answered);
-	commit_move(c, m, COMMIT_PREPARING, "an attempt begins");
-	if (len <= part || !view_active_speak(c, PROTOCOL_DECIDED)) {
-		p.type = PACKET_PREPARE;
-		part = len;
-	}
-	do {
-		p.is_first = at == 0;
-		p.data = slice_of(m->records + at, len - at < part ? len - at : part);
-		commit_send(c, &p);
-		at += p.data.len;
-	} while (at < len);
+	for (size_t i = 0; i < c->active.n; i++)
+		packet_send(c, c->active.inc[i].pnn, &p);
 }
 
 static const struct replica *commit_replica(const struct core *c, const struct commit *m)
@@ -365,12 +334,9 @@ static void commit_note(const struct core *c, struct commit *m)
 
 /* ---- what members answer ---- */
 
-/* When all have prepared, and have what a client here had pushed to them before */
 static void commit_decide(struct core *c, struct commit *m)
 {
-	if (m->aim.state != COMMIT_SETTLES && push_is_pending(c, m->push_number))
-		return;
-	commit_move(c, m, COMMIT_DECIDED, "nothing is left to wait for");
+	commit_move(c, m, COMMIT_DECIDED, "all members hold it");
 	node_set_clear(&m->answered);
 	if (!view_active_speak(c, PROTOCOL_DECIDED)) {
 		commit_multicast(c, m);
@@ -380,21 +346,22 @@ static void commit_decide(struct core *c, struct commit *m)
 	}
 }
 
-static void commit_prepared(struct core *c, struct commit *m)
+static void commit_go_on(struct core *c, struct commit *m)
 {
-	if (m->aim.state == COMMIT_STORES && floor_must_rise(c, db_get(c, m->db_id))) {
-		commit_abort(c, m, 0, "the floor has to rise first");
+	commit_spread(c, m);
+	if (!m->is_spread || m->answered.n < c->active.n)
 		return;
-	}
-	commit_move(c, m, COMMIT_PREPARED, "all members hold it");
-	commit_decide(c, m);
+	if (m->aim.state == COMMIT_STORES && floor_must_rise(c, db_get(c, m->db_id)))
+		commit_abort(c, m, 0, "the floor has to rise first");
+	else
+		commit_decide(c, m);
 }
 
 void commit_pushed(struct core *c)
 {
 	LIST_EACH (m, &c->replicas->commits, link)
-		if (m->fsm.state == COMMIT_PREPARED && m->answered.n == c->active.n)
-			commit_decide(c, m);
+		if (m->fsm.state == COMMIT_PREPARING)
+			commit_go_on(c, m);
 }
 
 static void commit_answer(struct core *c, struct commit *m)
@@ -448,10 +415,10 @@ void commit_packet(struct core *c, struct pnn from, const struct packet *p)
 		return;
 	}
 	node_set_add(&m->answered, from);
-	if (m->answered.n < c->active.n)
-		return;
 	if (m->fsm.state == COMMIT_PREPARING) {
-		commit_prepared(c, m);
+		commit_go_on(c, m);
+	} else if (m->answered.n < c->active.n) {
+		return;
 	} else if (m->fsm.state == COMMIT_ABORTING) {
 		commit_aborted(c, m);
 	} else {

@@ -9,10 +9,8 @@ static const struct fsm_state commit_states[] = {
 	[COMMIT_WAITING] = { "waiting", FSM_TO(COMMIT_WAITING) | FSM_TO(COMMIT_PAUSED) |
 					    FSM_TO(COMMIT_PREPARING) | FSM_TO(COMMIT_ENDED) },
 	[COMMIT_PAUSED] = { "paused", FSM_TO(COMMIT_WAITING) | FSM_TO(COMMIT_ENDED) },
-	[COMMIT_PREPARING] = { "preparing", FSM_TO(COMMIT_PREPARED) | FSM_TO(COMMIT_ABORTING) |
+	[COMMIT_PREPARING] = { "preparing", FSM_TO(COMMIT_DECIDED) | FSM_TO(COMMIT_ABORTING) |
 						FSM_TO(COMMIT_WAITING) },
-	[COMMIT_PREPARED] = { "prepared", FSM_TO(COMMIT_DECIDED) | FSM_TO(COMMIT_ABORTING) |
-					      FSM_TO(COMMIT_WAITING) },
 	[COMMIT_ABORTING] = { "aborting", FSM_TO(COMMIT_WAITING) | FSM_TO(COMMIT_PAUSED) |
 					      FSM_TO(COMMIT_ENDED) },
 	[COMMIT_DECIDED] = { "decided", FSM_TO(COMMIT_WAITING) | FSM_TO(COMMIT_ENDED) },
@@ -34,13 +32,12 @@ static void commit_invariant(const void *owner, const struct fsm *f)
 
 	if (f->state == COMMIT_PREPARING)
 		ASSERT(I6, c->view->fsm.state == CORE_VIEW_ACTIVE && m->answered.n == 0);
-	if (f->state == COMMIT_PREPARED || f->state == COMMIT_DECIDED)
-		ASSERT(I6, m->answered.n == c->active.n);
+	if (f->state != COMMIT_DECIDED)
+		return;
+	ASSERT(I6, m->answered.n == c->active.n);
+	ASSERT(I6, m->aim.state == COMMIT_SETTLES || !push_is_pending(c, m->push_number));
 	/* Clients read whatever is stored */
-	if (f->state == COMMIT_PREPARED && m->aim.state == COMMIT_STORES)
-		ASSERT(I9, !floor_must_rise(c, db_get(c, m->db_id)));
-	if (f->state == COMMIT_DECIDED)
-		ASSERT(I6, m->aim.state == COMMIT_SETTLES || !push_is_pending(c, m->push_number));
+	ASSERT(I9, m->aim.state != COMMIT_STORES || !floor_must_rise(c, db_get(c, m->db_id)));
 }
 
 static void commit_aim_invariant(const void *owner, const struct fsm *f)

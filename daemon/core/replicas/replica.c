@@ -153,6 +153,11 @@ static void prepared_hold(struct core *c, struct db *db)
 	replica_answer(c, w->coordinator, db->db_id, w->id, PACKET_PREPARED, "");
 }
 
+bool replica_fits(const struct core *c, uint32_t db_id, size_t records_bytes)
+{
+	return c->ops->commit_fits != NULL && c->ops->commit_fits(c->world, db_id, records_bytes);
+}
+
 /* This node has the database: may the records be stored? */
 static void prepared_check(struct core *c, struct db *db)
 {
@@ -173,9 +178,8 @@ static void prepared_check(struct core *c, struct db *db)
 		prepared_decline(c, db, "the database has that sequence number already");
 		return;
 	}
-	/* All members have the same records, so it is enough that the coordinator looks for conflicts */
-	if (!node_is_self(c, w->coordinator) && !w->is_whole && c->ops->commit_fits != NULL &&
-	    c->ops->commit_fits(c->world, db->db_id, w->len)) {
+	/* All members have the same records, so one check for conflicts is enough */
+	if (w->is_checked && replica_fits(c, db->db_id, w->len)) {
 		prepared_hold(c, db);
 		return;
 	}
@@ -204,6 +208,7 @@ static bool prepared_begin(struct core *c, struct pnn from, struct db *db, const
 	w->id = p->id;
 	prepared_move(c, db, PREPARED_COMING, "a coordinator sends it");
 	w->is_whole = p->is_whole != 0;
+	w->is_checked = p->type == PACKET_PREPARE_CHECKED;
 	w->len = len;
 	w->records = core_alloc(w->len + 1);
 	c->replicas->prepared_bytes += w->len;
@@ -515,6 +520,7 @@ void replica_packet(struct core *c, struct pnn from, const struct packet *p)
 	}
 	switch (p->type) {
 	case PACKET_PREPARE:
+	case PACKET_PREPARE_CHECKED:
 	case PACKET_PREPARE_PART:
 		replica_prepare(c, from, db, p);
 		break;

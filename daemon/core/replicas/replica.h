@@ -20,7 +20,8 @@ struct prepared {
 	struct fsm fsm; /* enum prepared_state */
 	struct pnn coordinator;
 	uint64_t id, ticket, seq;
-	bool is_whole; /* the records replace all that is there */
+	bool is_whole;	 /* the records replace all that is there */
+	bool is_checked; /* the coordinator has found no conflict */
 	uint8_t *records;
 	size_t len, has_len; /* of all, and of what has come */
 };
@@ -52,15 +53,15 @@ struct replica {
 /* ---- commit.c: commits of this node's clients ---- */
 
 enum commit_state {
-	COMMIT_WAITING,	  /* for an active view */
-	COMMIT_PAUSED,	  /* an attempt was not possible, or has failed; waits for the next one */
-	COMMIT_PREPARING, /* PREPARE was sent; waits for PREPARED from all members */
-	COMMIT_PREPARED,  /* all members hold it; waits for records that were pushed before */
+	COMMIT_WAITING, /* for an active view */
+	COMMIT_PAUSED,	/* an attempt was not possible, or has failed; waits for the next one */
+	COMMIT_PREPARING, /* waits for records that were pushed before, and for PREPARED from all members */
 	COMMIT_ABORTING, /* ABORT was sent; waits for ABORTED from all, or for the next generation */
 	COMMIT_DECIDED,	 /* waits for APPLIED from all and the floor, or for the next generation */
 	COMMIT_ENDED,	 /* the client has its answer, or is gone */
 };
-#define PREPARED_BYTES (2UL * CORE_MAX_COMMIT) /* that a member holds, of all databases together */
+#define COMMIT_TIMEOUT(c) ((c)->config.peer_timeout_ms * 3ULL + 1000)
+#define PREPARED_BYTES	  (2UL * CORE_MAX_COMMIT) /* that a member holds, of all databases together */
 /* In DECLINED; the coordinator knows it by these words */
 #define DECLINED_FULL "the database has reached its size limit"
 /* What it is for; each goes through all states */
@@ -83,7 +84,9 @@ struct commit {
 	uint64_t id, until_ms;
 	uint64_t retry_ms;    /* when a pause ends */
 	uint64_t stored_ms;   /* since when it waits only for the floor */
-	uint64_t push_number; /* not to be decided before those up to this one are through */
+	uint64_t push_number; /* other members get it when those up to this one are through */
+	bool checks_first;    /* ... and when this node has checked it */
+	bool is_spread;	      /* they have been sent this attempt */
 	struct node_set answered;
 	/* While it is aborted: the answer for its client; 0: the floor has to rise first */
 	int status;
@@ -156,6 +159,8 @@ void replica_decided(struct core *c, struct pnn coordinator, struct db *db, uint
 void replica_closed(struct core *c, const struct db *db);
 void replica_free_all(struct core *c);
 
+/* It is known without a check that this node has space for these records */
+bool replica_fits(const struct core *c, uint32_t db_id, size_t records_bytes);
 void replica_serve(struct core *c, struct db *db); /* this node has the content that counts */
 void replica_written(struct core *c);		   /* one of c->membership->writing_n has ended */
 /* This node cannot have what the others have: it retires */
@@ -176,6 +181,10 @@ void transfer_packet(struct core *c, struct pnn from, struct db *db, const struc
 /* commit_read.c. Copies the *n records to w, but for that of the sequence number, whose value is told; -EBADMSG */
 int commit_whole_read(struct slice records, uint32_t db_id, struct writer *w, uint32_t *n,
 		      uint64_t *seq);
+
+/* commit_prepare.c */
+void commit_prepare(struct core *c, struct commit *m); /* begins an attempt */
+void commit_spread(struct core *c, struct commit *m);  /* to the other members, if that is due */
 
 /* commit_state.c */
 void commit_move(struct core *c, struct commit *m, enum commit_state to, const char *cause);

@@ -86,6 +86,7 @@ struct store_job {
 	uint32_t to_pnn;		/* IPC_WORK_DUMP, as the next two */
 	uint64_t passed_bytes;		/* to the core */
 	uint64_t read_bytes;		/* from its present worker */
+	uint64_t sent_ms;		/* to that worker */
 	uint32_t flags;			/* enum ipc_write */
 	struct core_change change;	/* IPC_WORK_APPLY: name and is_whole */
 	bool is_new;			/* done in a new file: the database's is damaged */

@@ -31,7 +31,8 @@
 #define REPLICA_QUEUE 16384 /* packets to a worker: more than the largest commit */
 #define REPLICA_CHUNK (IPC_MAX - 64U)
 #define RECORD_BYTES  128U /* about, on the way: for the number of hash chains */
-#define ROOM_VALID_MS 100U /* how long a worker's word on free space holds */
+#define ROOM_VALID_MS                                                                              \
+	100U /* how long a worker's word on free space holds, from when it got its job */
 #define REPLICA_DEATHS                                                                             \
 	5U /* of workers, one after the other: then the job is given up, for which all nodes wait  \
 	    */
@@ -124,7 +125,7 @@ static void job_done(struct store *s, struct store_job *x, int rc, uint64_t posi
 	if (job_writes(x))
 		db->checksum = x->checksum;
 	if (job_writes(x) || rc != 0)
-		db->room_until_ms = rc == 0 && x->has_room ? monotonic_ms() + ROOM_VALID_MS : 0;
+		db->room_until_ms = rc == 0 && x->has_room ? x->sent_ms + ROOM_VALID_MS : 0;
 	if (rc != 0 && x->type != IPC_WORK_CHECK)
 		log_error("cannot %s | db=%s error=%s", job_text(x->type), db->name, strerror(-rc));
 	if (rc == 0 && x->has_kept)
@@ -364,6 +365,7 @@ void store_jobs_assign(struct store *s)
 		if (w == NULL)
 			return;
 		x->worker = w;
+		x->sent_ms = monotonic_ms();
 		w->job = x;
 		if (job_send(w, x) == 0)
 			continue;

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * commit_prepare.c: sends a commit's records to the members.
+ *
+ * Survivors store what they all hold (finish.c). So the others get a commit only when nothing but their own answers can
+ * stand in its way: the records that were pushed before it have arrived, and whoever skips the check for conflicts knows
+ * that this node has made it.
+ */
+#include "replica.h"
+
+#define PART_BYTES (1U << 20)
+
+static size_t attempt_bytes(const struct commit *m)
+{
+	return m->aim.state == COMMIT_OPENS ? 0 : m->len;
+}
+
+static void records_send(struct core *c, const struct commit *m, struct pnn to)
+{
+	const size_t len = attempt_bytes(m);
+	size_t part = c->config.part_bytes != 0 ? c->config.part_bytes : PART_BYTES, at = 0;
+	struct packet p = { .type = PACKET_PREPARE_PART,
+			    .db_id = m->db_id,
+			    .id = m->id,
+			    .is_whole = m->is_whole && len > 0,
+			    .bytes = len };
+
+	if (len <= part || !view_active_speak(c, PROTOCOL_DECIDED)) {
+		p.type = m->checks_first ? PACKET_PREPARE_CHECKED : PACKET_PREPARE;
+		part = len;
+	}
+	do {
+		p.is_first = at == 0;
+		p.data = slice_of(m->records + at, len - at < part ? len - at : part);
+		packet_send(c, to, &p);
+		at += p.data.len;
+	} while (at < len);
+}
+
+void commit_spread(struct core *c, struct commit *m)
+{
+	if (m->is_spread || (m->checks_first && !node_set_has(&m->answered, c->self)) ||
+	    (m->aim.state != COMMIT_SETTLES && push_is_pending(c, m->push_number)))
+		return;
+	m->is_spread = true;
+	for (size_t i = 0; i < c->active.n; i++)
+		if (!node_is_self(c, c->active.inc[i].pnn))
+			records_send(c, m, c->active.inc[i].pnn);
+}
+
+void commit_prepare(struct core *c, struct commit *m)
+{
+	m->id = ++c->replicas->commit_id;
+	m->until_ms = core_now(c) + COMMIT_TIMEOUT(c);
+	m->is_spread = m->checks_first = false;
+	node_set_clear(&m->answered);
+	commit_move(c, m, COMMIT_PREPARING, "an attempt begins");
+	records_send(c, m, c->self);
+	/* If this node knows that it has space, the others probably do too */
+	m->checks_first = attempt_bytes(m) > 0 && !m->is_whole &&
+			  view_active_speak(c, PROTOCOL_FINISH) &&
+			  replica_fits(c, m->db_id, m->len);
+	commit_spread(c, m);
+}
