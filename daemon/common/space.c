@@ -219,16 +219,24 @@ bool space_is_back(const struct options *o, const struct space_files *had, char 
 	return true;
 }
 
-static int file_space(int fd, uint64_t *file_bytes, uint64_t *free_bytes)
+static int free_space(int fd, uint64_t *free_bytes)
 {
 	struct statvfs v;
-	struct stat st;
 
-	if (fstat(fd, &st) != 0 || fstatvfs(fd, &v) != 0)
+	if (fstatvfs(fd, &v) != 0)
 		return -errno;
-	*file_bytes = (uint64_t)st.st_size;
 	*free_bytes = (uint64_t)v.f_bavail * v.f_frsize;
 	return (v.f_flag & ST_RDONLY) != 0 ? -EROFS : 0;
+}
+
+static int file_space(int fd, uint64_t *file_bytes, uint64_t *free_bytes)
+{
+	struct stat st;
+
+	if (fstat(fd, &st) != 0)
+		return -errno;
+	*file_bytes = (uint64_t)st.st_size;
+	return free_space(fd, free_bytes);
 }
 
 /* libtdb keeps the old content until the transaction has ended */
@@ -258,16 +266,16 @@ int space_for_replace(int fd, uint64_t records_bytes)
 	return rc == 0 && free_bytes < replace_bytes(file_bytes, records_bytes) ? -ENOSPC : rc;
 }
 
-bool space_for_log(int fd, uint64_t log_bytes, bool has_log, uint64_t *file_bytes)
+bool space_for_log(int fd, uint64_t file_bytes, uint64_t log_bytes, bool has_log)
 {
 	uint64_t free_bytes, needed;
 
-	if (file_space(fd, file_bytes, &free_bytes) != 0)
+	if (free_space(fd, &free_bytes) != 0)
 		return false;
-	needed = log_bytes + 2 * commit_bytes(*file_bytes, log_bytes);
+	needed = log_bytes + 2 * commit_bytes(file_bytes, log_bytes);
 	/* A new log must leave enough space not to cause a warning */
 	if (!has_log)
-		needed += *file_bytes + LOW_TIMES * commit_bytes(*file_bytes, RECORD_BYTES);
+		needed += file_bytes + LOW_TIMES * commit_bytes(file_bytes, RECORD_BYTES);
 	return free_bytes >= needed;
 }
 

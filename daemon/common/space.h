@@ -52,8 +52,8 @@ int space_for_commit(int fd, uint64_t records_bytes, bool keeps);
 /* The same for saving the file, and then replacing all records by that many bytes */
 int space_for_replace(int fd, uint64_t records_bytes);
 /* Whether there is enough spare space for a log of that size and its checkpoint (daemon/files/wal.h). has_log: they
- * exist already. If so, *file_bytes is the database's length. */
-bool space_for_log(int fd, uint64_t log_bytes, bool has_log, uint64_t *file_bytes);
+ * exist already. */
+bool space_for_log(int fd, uint64_t file_bytes, uint64_t log_bytes, bool has_log);
 
 /* A TDB file ends at 4 GiB. Commits may make it this long; beyond that, libtdb saves the pages that a transaction
  * changes. */

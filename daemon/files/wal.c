@@ -35,17 +35,17 @@ struct wal_paths {
 	char file[SAVE_PATH_SIZE], log[SAVE_PATH_SIZE], checkpoint[SAVE_PATH_SIZE];
 };
 
-static void paths_make(struct wal_paths *p, const char *path)
+static void paths_beside(struct wal_paths *p)
 {
-	char target;
-
-	if (readlink(path, &target, 1) < 0 && errno == EINVAL)
-		(void)snprintf(p->file, sizeof(p->file), "%.4096s", path);
-	else
-		path_with_suffix(path, "", p->file);
 	(void)snprintf(p->log, sizeof(p->log), "%.4096s" WAL_SUFFIX, p->file);
 	(void)snprintf(p->checkpoint, sizeof(p->checkpoint), "%.4096s" WAL_CHECKPOINT_SUFFIX,
 		       p->file);
+}
+
+static void paths_make(struct wal_paths *p, const char *path)
+{
+	path_with_suffix(path, "", p->file);
+	paths_beside(p);
 }
 
 static bool is_missing(const char *path)
@@ -149,7 +149,8 @@ static int version_read(struct tdb_context *tdb, struct core_content *version)
 	return 0;
 }
 
-int wal_append(struct tdb_context *tdb, const struct core_change *change, uint64_t *at)
+int wal_append(struct tdb_context *tdb, bool is_link, const struct core_change *change,
+	       uint64_t *at)
 {
 	struct core_content now;
 	uint64_t end = *at;
@@ -158,7 +159,11 @@ int wal_append(struct tdb_context *tdb, const struct core_change *change, uint64
 	struct stat st = { 0 };
 	int rc;
 
-	paths_make(&p, tdb_name(tdb));
+	if (is_link)
+		path_with_suffix(tdb_name(tdb), "", p.file);
+	else
+		(void)snprintf(p.file, sizeof(p.file), "%.4096s", tdb_name(tdb));
+	paths_beside(&p);
 	*at = 0;
 	rc = version_read(tdb, &now);
 	if (rc == 0)

@@ -29,8 +29,10 @@
 /* Creates a log; -EEXIST if there is one. The file must be on disk, and have a sequence number. *at is where the next
  * entry goes, here and in wal_append(); after an error it is 0, and the log is to be closed. */
 int wal_begin(struct tdb_context *tdb, uint64_t *at);
-/* Logs a change durably, before it goes into tdb. It must not replace all records. */
-int wal_append(struct tdb_context *tdb, const struct core_change *change, uint64_t *at);
+/* Logs a change durably, before it goes into tdb. It must not replace all records. is_link: tdb's name is a
+ * symbolic link. */
+int wal_append(struct tdb_context *tdb, bool is_link, const struct core_change *change,
+	       uint64_t *at);
 /* Syncs the file of tdb, and removes its log, if it has one. Nobody may write to the file meanwhile.
  * After an error the log has to be recovered. */
 int wal_close(struct tdb_context *tdb);

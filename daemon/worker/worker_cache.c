@@ -100,9 +100,10 @@ int worker_cache_open(struct worker_cache *c, const char *path, int tdb_flags,
 {
 	struct worker_file *f = file_find(c, path);
 	struct stat st;
-	int rc = 0;
+	int rc = lstat(path, &st) == 0 ? 0 : -errno;
+	const bool is_link = rc == 0 && S_ISLNK(st.st_mode);
 
-	if (stat(path, &st) != 0)
+	if (is_link && stat(path, &st) != 0)
 		rc = -errno;
 	if (f != NULL && (rc != 0 || f->dev != st.st_dev || f->ino != st.st_ino)) {
 		if (f->is_frozen)
@@ -114,6 +115,8 @@ int worker_cache_open(struct worker_cache *c, const char *path, int tdb_flags,
 		rc = file_add(c, path, tdb_flags, &st, &f);
 	if (rc != 0)
 		return rc;
+	f->bytes = (uint64_t)st.st_size;
+	f->is_link = is_link;
 	f->used_at = ++c->clock;
 	*file = f;
 	return 0;

@@ -18,6 +18,9 @@ struct worker_file {
 	struct inplace_map map;
 	dev_t dev;
 	ino_t ino;
+	/* What the last worker_cache_open() has found */
+	uint64_t bytes;
+	bool is_link;
 	size_t used_at;
 	bool is_frozen; /* holds the all-record lock: not to be closed */
 };

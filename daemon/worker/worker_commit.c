@@ -96,13 +96,14 @@ int worker_check(struct tdb_context *tdb, struct slice records, bool keeps)
 
 void worker_log_begin(struct tdb_context *tdb, struct slice records, uint64_t *log_at)
 {
-	uint64_t file_bytes;
+	struct stat st;
 	int rc;
 
 	/* A large commit would be written three times, to save three waits */
 	if (*log_at != 0 || records.len >= WAL_BYTES ||
 	    !tdb_exists(tdb, records_data(records_sequence_key())) ||
-	    !space_for_log(tdb_fd(tdb), records.len + WAL_BYTES, false, &file_bytes))
+	    fstat(tdb_fd(tdb), &st) != 0 ||
+	    !space_for_log(tdb_fd(tdb), (uint64_t)st.st_size, records.len + WAL_BYTES, false))
 		return;
 	rc = wal_begin(tdb, log_at);
 	if (rc != 0 && rc != -EEXIST)
@@ -111,20 +112,12 @@ void worker_log_begin(struct tdb_context *tdb, struct slice records, uint64_t *l
 			    tdb_name(tdb), strerror(-rc));
 }
 
-/* tdb_map_size() would not know what another worker has added */
-static bool is_quickly_copied(struct tdb_context *tdb)
-{
-	struct stat st;
-
-	return fstat(tdb_fd(tdb), &st) == 0 && st.st_size <= WAL_SLOW_COPY_BYTES;
-}
-
 static int apply_logged(struct tdb_context *tdb, const struct core_change *change,
-			uint64_t file_bytes, struct worker_apply *a)
+			struct worker_apply *a)
 {
 	int rc;
 
-	a->has_checksum = inplace_map(a->map, tdb_fd(tdb), file_bytes) &&
+	a->has_checksum = inplace_map(a->map, tdb_fd(tdb), a->file_bytes) &&
 			  small_commit(tdb, a->map, change, &a->checksum);
 	if (a->has_checksum)
 		return 0;
@@ -136,7 +129,7 @@ static int apply_logged(struct tdb_context *tdb, const struct core_change *chang
 
 int worker_apply(struct tdb_context *tdb, const struct core_change *change, struct worker_apply *a)
 {
-	uint64_t *log_at = a->log_at, file_bytes;
+	uint64_t *log_at = a->log_at;
 	int rc;
 
 	a->has_checksum = a->has_room = false;
@@ -145,15 +138,15 @@ int worker_apply(struct tdb_context *tdb, const struct core_change *change, stru
 	rc = *log_at == 0 ? wal_close(tdb) : 0; /* that of a worker that was killed */
 	if (rc != 0)
 		return rc;
-	if (!change->is_whole && *log_at == 0 && is_quickly_copied(tdb))
+	if (!change->is_whole && *log_at == 0 && a->file_bytes <= WAL_SLOW_COPY_BYTES)
 		worker_log_begin(tdb, change->records, log_at);
 	if (!change->is_whole && *log_at != 0 &&
-	    space_for_log(tdb_fd(tdb), change->records.len + WAL_BYTES, true, &file_bytes)) {
-		rc = wal_append(tdb, change, log_at);
+	    space_for_log(tdb_fd(tdb), a->file_bytes, change->records.len + WAL_BYTES, true)) {
+		rc = wal_append(tdb, a->is_link, change, log_at);
 		if (rc == 0)
-			rc = apply_logged(tdb, change, file_bytes, a);
+			rc = apply_logged(tdb, change, a);
 		/* The log needs far more free space than worker_check() asks of a small commit */
-		a->has_room = rc == 0 && file_bytes < SPACE_FILE_LIMIT / 2;
+		a->has_room = rc == 0 && a->file_bytes < SPACE_FILE_LIMIT / 2;
 		if (rc == 0)
 			return 0;
 		/* One that libtdb refuses must not stay in the log, where each recovery would fail at it */

@@ -15,6 +15,8 @@ void worker_log_begin(struct tdb_context *tdb, struct slice records, uint64_t *l
 struct worker_apply {
 	uint64_t *log_at; /* as for wal_append(); NULL: the commit must not go through the log */
 	struct inplace_map *map; /* of this database */
+	uint64_t file_bytes;	 /* tdb_map_size() would not know what another worker has added */
+	bool is_link;
 	/* Results */
 	bool has_room; /* worker_check() would find space for a commit of SMALL_COMMIT_BYTES now */
 	bool has_checksum;

@@ -251,8 +251,12 @@ static int work_write(struct worker *wk, struct work *work, struct worker_file *
 	int rc;
 
 	w->path = work->path;
-	w->tdb = f != NULL ? f->tdb : NULL;
-	w->apply.map = f != NULL ? &f->map : NULL;
+	if (f != NULL) {
+		w->tdb = f->tdb;
+		w->apply = (struct worker_apply){ .map = &f->map,
+						  .file_bytes = f->bytes,
+						  .is_link = f->is_link };
+	}
 	w->tdb_flags = (int)work->tdb_flags;
 	w->change.records = slice_of(work->data, work->total);
 	w->kept = answer_kept;

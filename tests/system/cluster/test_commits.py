@@ -30,7 +30,7 @@ def signal_workers(c, k, number):
 
 
 def commit_awaits(c, k):
-    return [wait["nodes"] for wait in cotdb_status(c, k)["waits"] if wait["kind"] == "commit"]
+    return [wait["nodes"] for wait in cotdb_status(c, k)["waiting"].get("list", ()) if wait["kind"] == "commit"]
 
 
 def file_has(c, k, value):

@@ -45,8 +45,8 @@ static int commit(uint64_t version, bool is_whole, uint64_t *at)
 {
 	struct core_change change = change_to(version, is_whole);
 	struct inplace_map map = { 0 };
-	const int rc =
-	    worker_apply(tdb, &change, &(struct worker_apply){ .log_at = at, .map = &map });
+	struct worker_apply a = { .log_at = at, .map = &map, .file_bytes = tdb_map_size(tdb) };
+	const int rc = worker_apply(tdb, &change, &a);
 
 	inplace_unmap(&map);
 	return rc;

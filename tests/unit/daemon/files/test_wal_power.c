@@ -39,7 +39,6 @@ static struct content answered, coming;
 static struct tdb_context *tdb;
 static uint64_t log_at;
 static struct inplace_map map;
-static struct worker_apply logged = { .log_at = &log_at, .map = &map };
 static unsigned int losses, wrong, first_seed = 1, last_seed = 3;
 
 /* ---- contents ---- */
@@ -168,9 +167,20 @@ static struct core_change change_make(uint32_t n, bool is_whole)
 				     is_whole, true };
 }
 
+static int stored(const struct core_change *change)
+{
+	struct stat st;
+
+	assert_int_equal(stat(path, &st), 0);
+	return worker_apply(tdb, change,
+			    &(struct worker_apply){ .log_at = &log_at,
+						    .map = &map,
+						    .file_bytes = (uint64_t)st.st_size });
+}
+
 static void apply(const struct core_change *change)
 {
-	assert_int_equal(worker_apply(tdb, change, &logged), 0);
+	assert_int_equal(stored(change), 0);
 	lossy_disk_scan();
 	answered = coming;
 	assert_true(file_has(tdb, &answered));
@@ -190,7 +200,7 @@ static void commit_twice(void)
 
 	if (log_at == 0)
 		assert_int_equal(wal_begin(tdb, &log_at), 0);
-	assert_int_equal(wal_append(tdb, &change, &log_at), 0);
+	assert_int_equal(wal_append(tdb, false, &change, &log_at), 0);
 	log_at = 0;
 	apply(&change);
 }
@@ -333,7 +343,7 @@ static void the_log_stays_when_a_sync_of_the_file_fails(void **state)
 	disk.errors = 1;
 	change = change_make(1, false);
 	worker_log_begin(tdb, change.records, &log_at);
-	assert_int_equal(worker_apply(tdb, &change, &logged), -EIO);
+	assert_int_equal(stored(&change), -EIO);
 	go_on_after_loss();
 	end();
 }

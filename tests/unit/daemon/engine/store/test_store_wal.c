@@ -360,7 +360,7 @@ static void a_full_log_is_reused_only_if_the_checkpoint_has_caught_up(void **sta
 		tdb = tdb_open(path_of(w), 0, 0, O_RDWR, 0);
 		assert_non_null(tdb);
 		assert_int_equal(
-		    wal_append(tdb, &(struct core_change){ .generation = 9, .tag = 7 }, &at),
+		    wal_append(tdb, false, &(struct core_change){ .generation = 9, .tag = 7 }, &at),
 		    is_behind ? -EBADMSG : 0);
 		assert_int_equal(at == 0, is_behind);
 		(void)tdb_close(tdb);
