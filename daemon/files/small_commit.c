@@ -3,7 +3,6 @@
 #include "small_commit.h"
 
 #include <errno.h>
-#include <sys/stat.h>
 #include "checksum.h"
 
 enum { SEQUENCE, CHECKSUM, FIRST_OTHER };
@@ -69,8 +68,5 @@ bool small_commit(struct tdb_context *tdb, const struct inplace_map *map,
 		(void)tdb_lockall_unmark(tdb);
 	}
 	inplace_unlock(tdb_fd(tdb));
-	/* Backups go by the file's time, which a write to a mapping need not change */
-	if (is_stored)
-		(void)futimens(tdb_fd(tdb), NULL);
 	return is_stored;
 }

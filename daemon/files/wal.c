@@ -104,6 +104,9 @@ int wal_close(struct tdb_context *tdb)
 	int rc = sync_file(tdb_fd(tdb));
 
 	paths_make(&p, tdb_name(tdb));
+	/* Backups go by a file's time. The log's has shown each commit, but a write to a mapping need not change it. */
+	if (!is_missing(p.log))
+		(void)futimens(tdb_fd(tdb), NULL);
 	return rc == 0 ? files_remove(&p) : rc;
 }
 
