@@ -96,6 +96,8 @@ struct core_ops {
 	void (*db_content)(void *world, uint32_t db_id, struct core_content *content);
 	/* Whether it is known without a check that there is space for these records; may be NULL */
 	bool (*commit_fits)(void *world, uint32_t db_id, size_t records_bytes);
+	/* The same, and they are in no conflict with the file; may be NULL */
+	bool (*commit_passes)(void *world, uint32_t db_id, struct slice records);
 	void (*commit_check)(void *world, uint32_t db_id, uint64_t ticket, struct slice records,
 			     bool is_lost);
 	void (*commit_apply)(void *world, uint32_t db_id, uint64_t ticket,

@@ -179,6 +179,11 @@ static bool op_commit_fits(void *world, uint32_t db_id, size_t records_bytes)
 	return store_commit_fits(world, db_id, records_bytes);
 }
 
+static bool op_commit_passes(void *world, uint32_t db_id, struct slice records)
+{
+	return store_commit_passes(world, db_id, records);
+}
+
 static void op_commit_check(void *world, uint32_t db_id, uint64_t ticket, struct slice records,
 			    bool is_lost)
 {
@@ -380,6 +385,7 @@ const struct core_ops engine_ops = {
 	.traverse_cancel = op_traverse_cancel,
 	.db_content = op_db_content,
 	.commit_fits = op_commit_fits,
+	.commit_passes = op_commit_passes,
 	.commit_check = op_commit_check,
 	.commit_apply = op_commit_apply,
 	.transfer_send = op_transfer_send,

@@ -78,6 +78,54 @@ int records_each(struct slice records, int (*f)(void *arg, const struct ctdb_rec
 	return rc;
 }
 
+static uint64_t rsn_of(const uint8_t *value)
+{
+	uint64_t rsn;
+
+	memcpy(&rsn, value, sizeof(rsn));
+	return rsn;
+}
+
+struct check {
+	struct tdb_context *tdb;
+	struct slice value;
+	uint64_t changed_n; /* records that are in the file already */
+};
+
+static int record_conflicts(TDB_DATA key, TDB_DATA old, void *arg)
+{
+	struct check *c = arg;
+
+	(void)key;
+	c->changed_n++;
+	return old.dsize >= RECORD_HEADER_SIZE && rsn_of(old.dptr) >= rsn_of(c->value.p) &&
+	       (old.dsize != c->value.len ||
+		memcmp(old.dptr + RECORD_HEADER_SIZE, c->value.p + RECORD_HEADER_SIZE,
+		       old.dsize - RECORD_HEADER_SIZE) != 0);
+}
+
+/* Is what the file has as new as this, and something else? */
+static int record_check(void *arg, const struct ctdb_rec_data *r)
+{
+	struct check *c = arg;
+
+	/* A backup may have it without a value. A value would be overwritten. */
+	if (slice_equal(r->key, checksum_key()))
+		return r->data.len > RECORD_HEADER_SIZE ? -EBADMSG : 0;
+	c->value = r->data;
+	return tdb_parse_record(c->tdb, records_data(r->key), record_conflicts, c) > 0 ? -EEXIST
+										       : 0;
+}
+
+int records_check(struct tdb_context *tdb, struct slice records, uint64_t *changed_n)
+{
+	struct check c = { .tdb = tdb };
+	const int rc = records_each(records, record_check, &c);
+
+	*changed_n = c.changed_n;
+	return rc;
+}
+
 int records_store(struct tdb_context *tdb, struct slice key, struct slice value)
 {
 	errno = 0;

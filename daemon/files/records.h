@@ -37,6 +37,10 @@ void records_name_set(uint8_t value[SEQUENCE_BYTES], uint32_t generation, uint32
 int records_each(struct slice records, int (*f)(void *arg, const struct ctdb_rec_data *r),
 		 void *arg);
 
+/* Looks for conflicts, while nobody writes the file. *changed_n: how many of the records it has already. 0; -EEXIST: one
+ * in the file is as new, with other data; -EBADMSG */
+int records_check(struct tdb_context *tdb, struct slice records, uint64_t *changed_n);
+
 /* A file that is being changed, and the checksum of its records so far (checksum.h) */
 struct records_edit {
 	struct tdb_context *tdb;

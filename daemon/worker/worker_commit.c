@@ -12,49 +12,9 @@
 #include "daemon/common/log.h"
 #include "daemon/common/space.h"
 #include "daemon/common/tdb_rc.h"
-#include "daemon/files/checksum.h"
 #include "daemon/files/wal.h"
 
 /* ---- before the decision ---- */
-
-static uint64_t rsn_of(const uint8_t *value)
-{
-	uint64_t rsn;
-
-	memcpy(&rsn, value, sizeof(rsn));
-	return rsn;
-}
-
-struct check {
-	struct tdb_context *tdb;
-	struct slice value;
-	uint64_t changed_n; /* records that are in the file already */
-};
-
-static int record_conflicts(TDB_DATA key, TDB_DATA old, void *arg)
-{
-	struct check *c = arg;
-
-	(void)key;
-	c->changed_n++;
-	return old.dsize >= RECORD_HEADER_SIZE && rsn_of(old.dptr) >= rsn_of(c->value.p) &&
-	       (old.dsize != c->value.len ||
-		memcmp(old.dptr + RECORD_HEADER_SIZE, c->value.p + RECORD_HEADER_SIZE,
-		       old.dsize - RECORD_HEADER_SIZE) != 0);
-}
-
-/* Is what the file has as new as this, and something else? */
-static int record_check(void *arg, const struct ctdb_rec_data *r)
-{
-	struct check *c = arg;
-
-	/* A backup may have it without a value. A value would be overwritten. */
-	if (slice_equal(r->key, checksum_key()))
-		return r->data.len > RECORD_HEADER_SIZE ? -EBADMSG : 0;
-	c->value = r->data;
-	return tdb_parse_record(c->tdb, records_data(r->key), record_conflicts, c) > 0 ? -EEXIST
-										       : 0;
-}
 
 /* Only libtdb knows whether the records fit into the file's free space: so they are stored, and taken back. A commit
  * that needs no more room passes however large the file is, so that records can be deleted. */
@@ -78,17 +38,17 @@ static int size_check(struct tdb_context *tdb, struct slice records)
 
 int worker_check(struct tdb_context *tdb, struct slice records, bool keeps)
 {
-	struct check c = { .tdb = tdb };
+	uint64_t changed_n;
 	int rc = space_for_commit(tdb_fd(tdb), records.len, keeps);
 
 	if (rc != 0)
 		return rc;
 	if (tdb_lockall_read(tdb) != 0) /* one lock, not one for each record */
 		return tdb_rc(tdb);
-	rc = records_each(records, record_check, &c);
+	rc = records_check(tdb, records, &changed_n);
 	(void)tdb_unlockall_read(tdb);
 	if (rc == 0)
-		rc = space_for_undo(tdb_fd(tdb), records.len, c.changed_n);
+		rc = space_for_undo(tdb_fd(tdb), records.len, changed_n);
 	return rc != 0 ? rc : size_check(tdb, records);
 }
 

@@ -205,6 +205,7 @@ const struct core_ops vengine_ops = {
 	.traverse_cancel = vtraverse_cancel,
 	.db_content = vreplica_db_content,
 	.commit_fits = vreplica_fits,
+	.commit_passes = vreplica_passes,
 	.commit_check = vreplica_check,
 	.commit_apply = vreplica_apply,
 	.transfer_send = vreplica_send,

@@ -188,6 +188,15 @@ bool vreplica_fits(void *world, uint32_t db_id, size_t records_bytes)
 	return e->boot_id % 2 == 0 && !sim_is_older(e->sim, e->boot_id);
 }
 
+bool vreplica_passes(void *world, uint32_t db_id, struct slice records)
+{
+	struct vwrite w = { 0 };
+
+	vwrite_read(&w, records);
+	return vreplica_fits(world, db_id, records.len) &&
+	       !vwrite_conflicts(((struct vengine *)world)->sim, &w);
+}
+
 void vreplica_check(void *world, uint32_t db_id, uint64_t ticket, struct slice records,
 		    bool is_lost)
 {

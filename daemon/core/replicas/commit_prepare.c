@@ -2,9 +2,8 @@
 /*
  * commit_prepare.c: sends a commit's records to the members.
  *
- * Survivors store what they all hold (finish.c). So the others get a commit only when nothing but their own answers can
- * stand in its way: the records that were pushed before it have arrived, and whoever skips the check for conflicts knows
- * that this node has made it.
+ * Survivors store what they all hold (finish.c). So the others get a commit only when the records that were pushed before
+ * it have arrived, and skip their check for conflicts only if this node has made it.
  */
 #include "replica.h"
 
@@ -26,7 +25,7 @@ static void records_send(struct core *c, const struct commit *m, struct pnn to)
 			    .bytes = len };
 
 	if (len <= part || !view_active_speak(c, PROTOCOL_DECIDED)) {
-		p.type = m->checks_first ? PACKET_PREPARE_CHECKED : PACKET_PREPARE;
+		p.type = m->is_checked ? PACKET_PREPARE_CHECKED : PACKET_PREPARE;
 		part = len;
 	}
 	do {
@@ -39,8 +38,7 @@ static void records_send(struct core *c, const struct commit *m, struct pnn to)
 
 void commit_spread(struct core *c, struct commit *m)
 {
-	if (m->is_spread || (m->checks_first && !node_set_has(&m->answered, c->self)) ||
-	    (m->aim.state != COMMIT_SETTLES && push_is_pending(c, m->push_number)))
+	if (m->is_spread || (m->aim.state != COMMIT_SETTLES && push_is_pending(c, m->push_number)))
 		return;
 	m->is_spread = true;
 	for (size_t i = 0; i < c->active.n; i++)
@@ -48,17 +46,25 @@ void commit_spread(struct core *c, struct commit *m)
 			records_send(c, m, c->active.inc[i].pnn);
 }
 
+/* The result holds for every member that finds the sequence number new, because that one has the same version */
+static bool attempt_passes(const struct core *c, const struct commit *m)
+{
+	const struct replica *r = db_get(c, m->db_id)->replica;
+
+	return attempt_bytes(m) > 0 && !m->is_whole && !r->is_behind &&
+	       r->prepared.fsm.state == PREPARED_NONE && m->seq == r->content.seq + 1 &&
+	       view_active_speak(c, PROTOCOL_FINISH) && c->ops->commit_passes != NULL &&
+	       c->ops->commit_passes(c->world, m->db_id, slice_of(m->records, m->len));
+}
+
 void commit_prepare(struct core *c, struct commit *m)
 {
 	m->id = ++c->replicas->commit_id;
 	m->until_ms = core_now(c) + COMMIT_TIMEOUT(c);
-	m->is_spread = m->checks_first = false;
+	m->is_spread = false;
+	m->is_checked = attempt_passes(c, m);
 	node_set_clear(&m->answered);
 	commit_move(c, m, COMMIT_PREPARING, "an attempt begins");
 	records_send(c, m, c->self);
-	/* If this node knows that it has space, the others probably do too */
-	m->checks_first = attempt_bytes(m) > 0 && !m->is_whole &&
-			  view_active_speak(c, PROTOCOL_FINISH) &&
-			  replica_fits(c, m->db_id, m->len);
 	commit_spread(c, m);
 }

@@ -153,11 +153,6 @@ static void prepared_hold(struct core *c, struct db *db)
 	replica_answer(c, w->coordinator, db->db_id, w->id, PACKET_PREPARED, "");
 }
 
-bool replica_fits(const struct core *c, uint32_t db_id, size_t records_bytes)
-{
-	return c->ops->commit_fits != NULL && c->ops->commit_fits(c->world, db_id, records_bytes);
-}
-
 /* This node has the database: may the records be stored? */
 static void prepared_check(struct core *c, struct db *db)
 {
@@ -179,7 +174,8 @@ static void prepared_check(struct core *c, struct db *db)
 		return;
 	}
 	/* All members have the same records, so one check for conflicts is enough */
-	if (w->is_checked && replica_fits(c, db->db_id, w->len)) {
+	if (w->is_checked && c->ops->commit_fits != NULL &&
+	    c->ops->commit_fits(c->world, db->db_id, w->len)) {
 		prepared_hold(c, db);
 		return;
 	}

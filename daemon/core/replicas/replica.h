@@ -85,8 +85,8 @@ struct commit {
 	uint64_t retry_ms;    /* when a pause ends */
 	uint64_t stored_ms;   /* since when it waits only for the floor */
 	uint64_t push_number; /* other members get it when those up to this one are through */
-	bool checks_first;    /* ... and when this node has checked it */
-	bool is_spread;	      /* they have been sent this attempt */
+	bool is_checked;      /* this node has found no conflict in this attempt */
+	bool is_spread;	      /* the other members have been sent it */
 	struct node_set answered;
 	/* While it is aborted: the answer for its client; 0: the floor has to rise first */
 	int status;
@@ -159,8 +159,6 @@ void replica_decided(struct core *c, struct pnn coordinator, struct db *db, uint
 void replica_closed(struct core *c, const struct db *db);
 void replica_free_all(struct core *c);
 
-/* It is known without a check that this node has space for these records */
-bool replica_fits(const struct core *c, uint32_t db_id, size_t records_bytes);
 void replica_serve(struct core *c, struct db *db); /* this node has the content that counts */
 void replica_written(struct core *c);		   /* one of c->membership->writing_n has ended */
 /* This node cannot have what the others have: it retires */

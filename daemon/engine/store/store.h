@@ -70,6 +70,7 @@ void store_traverse_read(struct engine *e, const struct core_traverse_read *r);
 void store_traverse_cancel(struct engine *e, uint64_t cookie);
 void store_db_content(struct engine *e, uint32_t db_id, struct core_content *content);
 bool store_commit_fits(struct engine *e, uint32_t db_id, size_t records_bytes);
+bool store_commit_passes(struct engine *e, uint32_t db_id, struct slice records);
 void store_commit_check(struct engine *e, uint32_t db_id, uint64_t ticket, struct slice records,
 			bool is_lost);
 void store_commit_apply(struct engine *e, uint32_t db_id, uint64_t ticket,

@@ -424,6 +424,25 @@ bool store_commit_fits(struct engine *e, uint32_t db_id, size_t records_bytes)
 	       monotonic_ms() < db->room_until_ms;
 }
 
+/* Without a job nobody writes the file, so it needs no lock. The client has just read these records for their rsns
+ * (db_ctdb_transaction_store() in Samba's dbwrap_ctdb.c), so their pages are in memory. */
+bool store_commit_passes(struct engine *e, uint32_t db_id, struct slice records)
+{
+	const struct store_db *db = store_db_by_id(e->store, db_id);
+	uint64_t changed_n;
+	int rc;
+
+	TAILQ_EACH (x, &e->store->jobs, link)
+		if (x->db == db)
+			return false;
+	if (!store_commit_fits(e, db_id, records.len) || db->tdb == NULL ||
+	    tdb_lockall_mark(db->tdb) != 0)
+		return false;
+	rc = records_check(db->tdb, records, &changed_n);
+	(void)tdb_lockall_unmark(db->tdb);
+	return rc == 0;
+}
+
 void store_commit_check(struct engine *e, uint32_t db_id, uint64_t ticket, struct slice records,
 			bool is_lost)
 {

@@ -12,6 +12,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 #include "daemon/common/tdb_header.h"
+#include "daemon/engine/store/store_private.h"
 #include "daemon/files/wal.h"
 
 static void commits(struct world *w, uint64_t first, uint64_t last)
@@ -260,6 +261,21 @@ static void no_commit_goes_into_a_log_without_a_checkpoint(void **state)
 	assert_alone(w);
 }
 
+static void the_engine_checks_small_commits_itself(void **state)
+{
+	struct world *w = *state;
+	uint8_t buf[512];
+
+	assert_int_equal(opened(w).seq, 0);
+	commits(w, 1, 3);
+	store_db_by_id(w->engine.store, P)->room_until_ms = UINT64_MAX;
+	assert_true(
+	    store_commit_passes(&w->engine, P, records_of(buf, sizeof(buf), 4, "newer", 4)));
+	assert_false(
+	    store_commit_passes(&w->engine, P, records_of(buf, sizeof(buf), 0, "outdated", 4)));
+	assert_false(store_commit_fits(&w->engine, P, 1U << 20));
+}
+
 static void no_commit_goes_into_a_deleted_log(void **state)
 {
 	struct world *w = *state;
@@ -425,6 +441,7 @@ static int tests_run(void)
 		WORLD(the_log_of_another_number_counts),
 		WORLD(commits_go_on_when_the_log_cannot_be_written),
 		WORLD(no_commit_goes_into_a_log_without_a_checkpoint),
+		WORLD(the_engine_checks_small_commits_itself),
 		WORLD(no_commit_goes_into_a_deleted_log),
 		WORLD(no_commit_goes_into_a_replaced_or_deleted_file),
 		WORLD(commits_that_cannot_be_recovered_are_damage),
