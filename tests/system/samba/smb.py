@@ -39,6 +39,13 @@ class Samba(Cluster):
         finally:
             shutil.rmtree(self.tmp, ignore_errors=True)
 
+    def wait_mounted(self):
+        """Nothing else waits for a real filesystem on nodes without cotdb and Pacemaker"""
+        if base.load_conf().get("filesystem"):
+            mounted = "mountpoint -q /clusterfs && test -d /clusterfs/" + smbd.SHARE
+            for k in range(1, self.n + 1):
+                self.wait("the share is mounted", lambda k=k: self.run(k, mounted).returncode == 0, 120, 1)
+
     def address(self, k):
         return f"10.77.0.{k}"
 
@@ -121,6 +128,7 @@ class Ctdbd(Samba):
     def __enter__(self):
         super().__enter__()
         try:
+            self.wait_mounted()
             self.start_daemons()
         except BaseException:
             self.__exit__(*sys.exc_info())
@@ -168,6 +176,7 @@ class Plain(Samba):
 
     def __enter__(self):
         super().__enter__()
+        self.wait_mounted()
         conf = f"{base.SANDBOX}/nodes/node1/root/etc/samba/smb.conf"
         base.write(conf, base.read(conf).replace("clustering = yes", "clustering = no"))
         smbd.start_directly([self.node(1)])
