@@ -7,7 +7,7 @@ import signal
 
 import pytest
 
-from harness import base, cotdb_status
+from harness import base, build, cotdb_status
 
 DB = "cut.tdb"
 MOST_CALLS = 25
@@ -80,6 +80,7 @@ def test_an_aborted_commit_is_not_finished(cluster):
 
 def test_system_calls_of_a_member(cluster):
     """Checkpoints and the daemon's idle work are included."""
+    build.packages("strace")
     c = cluster(3, "--no-pacemaker")
     c.wait_active(1, 2, 3)
     c.sh(1, "cotdb-bench commit --seconds=1")
