@@ -84,7 +84,7 @@ struct core_ops {
 	void (*traverse_cancel)(void *world, uint64_t cookie);
 
 	/* Persistent and replicated databases, which every node has in full. Slow, so nothing is done
-	 * inside these calls but db_content, which is for a database that is open now. check: may
+	 * inside these calls but fits, passes and db_content, which is for a database that is open now. check: may
 	 * these records (a rec_buffer, lent until return) be stored? is_lost: the file will be saved first, which needs
 	 * space too. apply: make the change in one transaction, durably. Each is answered once, by
 	 * core_commit_checked() or core_commit_applied() with its ticket; of a database there is one apply or write at

@@ -311,6 +311,8 @@ void core_commit_waits(const struct core *c, uint64_t client, struct core_waiter
 		m = LIST_NEXT(m, link);
 	if (m != NULL && commit_awaits_floor(c, m))
 		w->node[w->node_n++] = c->active.leader;
+	if (m != NULL && m->fsm.state == COMMIT_PREPARING && !m->is_spread)
+		return; /* no other node has been asked yet */
 	for (size_t i = 0; m != NULL && commit_is_sent(m) && i < c->active.n; i++) {
 		struct pnn pnn = c->active.inc[i].pnn;
 

@@ -36,8 +36,20 @@ static void records_send(struct core *c, const struct commit *m, struct pnn to)
 	} while (at < len);
 }
 
+/* This node is about to decline it. The others may have stored that commit by the time they get this one, and would hold
+ * a restore whose sequence number was counted from the version before. */
+static bool another_is_held(const struct core *c, const struct commit *m)
+{
+	const struct prepared *w = &db_get(c, m->db_id)->replica->prepared;
+
+	return w->fsm.state != PREPARED_NONE &&
+	       (!node_is_self(c, w->coordinator) || w->id != m->id);
+}
+
 void commit_spread(struct core *c, struct commit *m)
 {
+	if (another_is_held(c, m))
+		return;
 	if (m->is_spread || (m->aim.state != COMMIT_SETTLES && push_is_pending(c, m->push_number)))
 		return;
 	m->is_spread = true;

@@ -75,7 +75,7 @@ struct commit {
 	LIST_ENTRY(commit) link;
 	struct fsm fsm, aim;	     /* enum commit_state, enum commit_aim */
 	bool is_whole;		     /* the records replace all that is there */
-	bool is_orphan;		     /* the client is gone, and the commit was decided */
+	bool is_orphan;		     /* its client is gone */
 	struct core_content decided; /* what it made of the database, once the decision counted */
 	uint64_t seq, seq_rsn;	     /* the sequence number that it sets; not of a whole content */
 	uint64_t replaced_seq;	     /* of a whole content: the database's when it was asked for */
@@ -95,7 +95,7 @@ struct commit {
 	size_t len, size; /* in use, and there */
 };
 
-/* The members have been sent it, in this generation or in the one that is about to end */
+/* An attempt has begun, in this generation or in the one that is about to end */
 static inline bool commit_is_sent(const struct commit *m)
 {
 	return m->fsm.state != COMMIT_WAITING && m->fsm.state != COMMIT_PAUSED;

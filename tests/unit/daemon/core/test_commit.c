@@ -415,6 +415,23 @@ static void test_refused_when_nobody_holds_it(void **state)
 	core_free(c);
 }
 
+/* The peer would hold it, and store it if this node were lost */
+static void test_declined_here_is_not_sent(void **state)
+{
+	struct world w;
+	struct core *c = with_newest_peer(&w);
+	uint8_t buf[256];
+	const struct slice records = records_of(buf, sizeof(buf), p_id(), 1);
+	struct packet p;
+
+	(void)state;
+	assert_int_equal(input(c, PACKET_PREPARE, 8, records.p, records.len, 1), CORE_TAKEN);
+	core_replace(c, 1, 5, p_id(), records);
+	assert_true(output(c, PACKET_ABORT, &p));
+	assert_false(output(c, PACKET_PREPARE, &p));
+	core_free(c);
+}
+
 /* The plan relies on what this node has reported */
 static void test_nothing_changes_after_state(void **state)
 {
@@ -660,6 +677,7 @@ int main(void)
 		cmocka_unit_test(test_decided_without_corosync),
 		cmocka_unit_test(test_too_large),
 		cmocka_unit_test(test_refused_when_nobody_holds_it),
+		cmocka_unit_test(test_declined_here_is_not_sent),
 		cmocka_unit_test(test_nothing_changes_after_state),
 		cmocka_unit_test(test_view_changes),
 		cmocka_unit_test(test_sends),
