@@ -439,7 +439,7 @@ static void test_commit_waits(void **state)
 	uint32_t p_id = jenkins_db_id("p.tdb");
 	uint8_t buf[256], body[RECORD_HEADER_SIZE + 8] = { 0 };
 	struct writer r = writer_of(buf, sizeof(buf));
-	struct packet pushed;
+	struct packet pushed, later;
 
 	(void)state;
 	assert_int_equal(core_attach(c, "p.tdb", DB_PERSISTENT), -EINPROGRESS);
@@ -454,13 +454,15 @@ static void test_commit_waits(void **state)
 	core_commit(c, 1, 5, p_id, slice_of(buf, r.len));
 	core_commit_checked(c, p_id, w.checking, 0);
 	w.sent[0] = 0;
+	assert_int_equal(heard(c, PACKET_PREPARE).type, 0); /* the peer lacks what was pushed */
+	push(c, RSN + 1, "later");			    /* it takes the place of the first */
+	later = heard(c, PACKET_PUSH);
+	peer_has(c, pushed.ticket);
+	assert_int_equal(heard(c, PACKET_PREPARE).type, 0);
+	peer_has(c, later.ticket);
+	assert_int_equal(w.sent[0], 0);
 	say(c, &(struct packet){
 		   .type = PACKET_PREPARED, .db_id = p_id, .id = heard(c, PACKET_PREPARE).id });
-	assert_int_equal(w.sent[0], 0); /* all have prepared, and not all have what was pushed */
-	push(c, RSN + 1, "later");	/* it takes the place of the first */
-	peer_has(c, pushed.ticket);
-	assert_int_equal(w.sent[0], 0);
-	peer_has(c, heard(c, PACKET_PUSH).ticket);
 	assert_int_equal(w.sent[0], MCAST_COMMIT);
 	core_free(c);
 }
