@@ -4,8 +4,8 @@
  *
  * All changes are first collected as patches, so the file is untouched if anything is unusual. Then the bytes that they
  * replace go into the recovery area, as (u32 offset, u32 length, bytes), and the area is marked until all are written.
- * Whoever next locks a marked file puts those bytes back (tdb_needs_recovery() and tdb_transaction_recover() in libtdb's
- * transaction.c).
+ * Whoever next locks a marked file puts those bytes back (tdb_needs_recovery() and tdb_transaction_recover() in
+ * libtdb).
  */
 #include "inplace.h"
 
@@ -362,7 +362,7 @@ void inplace_unmap(struct inplace_map *map)
 }
 
 /* libtdb locks single bytes: one while it opens the file, one in a transaction, one for a chain, and one for a record that
- * a traverse is at (its lock.c). */
+ * a traverse is at (tdb_brlock()). */
 bool inplace_lock(int fd)
 {
 	struct flock all = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
