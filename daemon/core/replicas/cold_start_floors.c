@@ -94,7 +94,7 @@ static const struct core_floor *floor_successor(const struct cold_start *in, uin
 	return best;
 }
 
-/* While all nodes are active no commit waits for the witness, so it may lack a database that the tables have */
+/* While all nodes are active, no commit waits for the data witness. So a database may be in the tables and not there. */
 static void witness_complete(const struct cold_start *in, const struct floor_table *newest,
 			     struct floor_table *to)
 {
