@@ -223,6 +223,7 @@ static int free_space(int fd, uint64_t *free_bytes)
 {
 	struct statvfs v;
 
+	*free_bytes = 0;
 	if (fstatvfs(fd, &v) != 0)
 		return -errno;
 	*free_bytes = (uint64_t)v.f_bavail * v.f_frsize;
