@@ -7,14 +7,19 @@ bool self_speaks(const struct core *c, uint32_t protocol)
 	return c->config.protocol == 0 || c->config.protocol >= protocol;
 }
 
-uint32_t view_protocol(const struct view *v)
+static uint32_t oldest_protocol(const struct view *v, bool of_plan)
 {
 	uint32_t protocol = UINT32_MAX;
 
 	VIEW_EACH (m, v)
-		if (m->is_compatible && m->protocol_max < protocol)
+		if ((of_plan ? m->is_planned : m->is_compatible) && m->protocol_max < protocol)
 			protocol = m->protocol_max;
 	return protocol;
+}
+
+uint32_t view_protocol(const struct view *v)
+{
+	return oldest_protocol(v, false);
 }
 
 bool view_speaks(const struct core *c, uint32_t protocol)
@@ -32,12 +37,7 @@ bool view_active_speak(const struct core *c, uint32_t protocol)
 
 uint32_t plan_protocol(const struct view *v)
 {
-	uint32_t protocol = UINT32_MAX;
-
-	VIEW_EACH (m, v)
-		if (m->is_planned && m->protocol_max < protocol)
-			protocol = m->protocol_max;
-	return protocol;
+	return oldest_protocol(v, true);
 }
 
 bool plan_speaks(const struct core *c, uint32_t protocol)

@@ -103,9 +103,7 @@ static const struct replica *commit_replica(const struct core *c, const struct c
 static bool commit_is_blocked(const struct core *c, const struct commit *m)
 {
 	const struct replica *r = commit_replica(c, m);
-	const struct prepared *w = &r->prepared;
-	bool is_held = w->fsm.state != PREPARED_NONE && m->aim.state != COMMIT_SETTLES &&
-		       (!node_is_self(c, w->coordinator) || w->id != m->id);
+	const bool is_held = m->aim.state != COMMIT_SETTLES && commit_meets_another(c, m);
 
 	return (is_held || (r->is_behind && !r->is_lost)) && !m->is_whole;
 }

@@ -36,9 +36,7 @@ static void records_send(struct core *c, const struct commit *m, struct pnn to)
 	} while (at < len);
 }
 
-/* This node is about to decline it. The others may have stored that commit by the time they get this one, and would hold
- * a restore whose sequence number was counted from the version before. */
-static bool another_is_held(const struct core *c, const struct commit *m)
+bool commit_meets_another(const struct core *c, const struct commit *m)
 {
 	const struct prepared *w = &db_get(c, m->db_id)->replica->prepared;
 
@@ -48,7 +46,9 @@ static bool another_is_held(const struct core *c, const struct commit *m)
 
 void commit_spread(struct core *c, struct commit *m)
 {
-	if (another_is_held(c, m))
+	/* This node is about to decline it. The others may have stored the other commit by the time they get this one, and
+	 * would hold a restore whose sequence number was counted from the version before. */
+	if (commit_meets_another(c, m))
 		return;
 	if (m->is_spread || (m->aim.state != COMMIT_SETTLES && push_is_pending(c, m->push_number)))
 		return;

@@ -183,6 +183,8 @@ int commit_whole_read(struct slice records, uint32_t db_id, struct writer *w, ui
 /* commit_prepare.c */
 void commit_prepare(struct core *c, struct commit *m); /* begins an attempt */
 void commit_spread(struct core *c, struct commit *m);  /* to the other members, if that is due */
+/* This node holds another commit to the same database */
+bool commit_meets_another(const struct core *c, const struct commit *m);
 
 /* commit_state.c */
 void commit_move(struct core *c, struct commit *m, enum commit_state to, const char *cause);
