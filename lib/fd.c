@@ -44,6 +44,22 @@ int fd_write(int fd, const void *p, size_t len)
 	return 0;
 }
 
+int fd_write_at(int fd, uint64_t at, const void *p, size_t len)
+{
+	size_t done = 0;
+
+	while (done < len) {
+		ssize_t n = pwrite(fd, (const char *)p + done, len - done, (off_t)(at + done));
+
+		if (n == 0)
+			return -EIO;
+		if (n < 0 && errno != EINTR)
+			return -errno;
+		done += n > 0 ? (size_t)n : 0;
+	}
+	return 0;
+}
+
 int fd_wait(int fd, short events, uint64_t deadline_ms)
 {
 	for (;;) {

@@ -11,6 +11,7 @@
 ssize_t fd_read(int fd, void *p, size_t len);
 /* Writes all bytes. 0 or -errno */
 int fd_write(int fd, const void *p, size_t len);
+int fd_write_at(int fd, uint64_t at, const void *p, size_t len);
 /* Waits until fd is ready for events, as poll() has them; -1 is never ready. deadline_ms: of monotonic_ms().
  * 0, -ETIMEDOUT or -errno */
 int fd_wait(int fd, short events, uint64_t deadline_ms);

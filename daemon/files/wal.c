@@ -35,17 +35,16 @@ struct wal_paths {
 	char file[SAVE_PATH_SIZE], log[SAVE_PATH_SIZE], checkpoint[SAVE_PATH_SIZE];
 };
 
-static void paths_beside(struct wal_paths *p)
+/* may_be_link: false saves the system calls that resolve the path */
+static void paths_make(struct wal_paths *p, const char *path, bool may_be_link)
 {
+	if (may_be_link)
+		path_with_suffix(path, "", p->file);
+	else
+		(void)snprintf(p->file, sizeof(p->file), "%.4096s", path);
 	(void)snprintf(p->log, sizeof(p->log), "%.4096s" WAL_SUFFIX, p->file);
 	(void)snprintf(p->checkpoint, sizeof(p->checkpoint), "%.4096s" WAL_CHECKPOINT_SUFFIX,
 		       p->file);
-}
-
-static void paths_make(struct wal_paths *p, const char *path)
-{
-	path_with_suffix(path, "", p->file);
-	paths_beside(p);
 }
 
 static bool is_missing(const char *path)
@@ -103,7 +102,7 @@ int wal_close(struct tdb_context *tdb)
 	/* Linux writes pages that were changed through a mapping, too (fsync(2), msync(2)) */
 	int rc = sync_file(tdb_fd(tdb));
 
-	paths_make(&p, tdb_name(tdb));
+	paths_make(&p, tdb_name(tdb), true);
 	/* Backups go by a file's time. The log's has shown each commit, but a write to a mapping need not change it. */
 	if (!is_missing(p.log))
 		(void)futimens(tdb_fd(tdb), NULL);
@@ -116,7 +115,7 @@ int wal_begin(struct tdb_context *tdb, uint64_t *at)
 	struct wal_paths p;
 	int rc;
 
-	paths_make(&p, tdb_name(tdb));
+	paths_make(&p, tdb_name(tdb), true);
 	rc = is_missing(p.log) ? files_remove(&p) : -EEXIST;
 	if (rc == 0)
 		rc = records_name_read(tdb, &now);
@@ -162,11 +161,7 @@ int wal_append(struct tdb_context *tdb, bool is_link, const struct core_change *
 	struct stat st = { 0 };
 	int rc;
 
-	if (is_link)
-		path_with_suffix(tdb_name(tdb), "", p.file);
-	else
-		(void)snprintf(p.file, sizeof(p.file), "%.4096s", tdb_name(tdb));
-	paths_beside(&p);
+	paths_make(&p, tdb_name(tdb), is_link);
 	*at = 0;
 	rc = version_read(tdb, &now);
 	if (rc == 0)
@@ -371,7 +366,7 @@ static int log_recover(const char *path)
 	struct wal_file f;
 	int rc;
 
-	paths_make(&p, path);
+	paths_make(&p, path, true);
 	if (is_missing(p.log) || is_missing(p.checkpoint)) {
 		repair_length(p.file, 0);
 		rc = is_missing(p.log) && is_missing(p.checkpoint) ? 0 : file_keep(&p);
@@ -425,7 +420,7 @@ int wal_export(const char *path, const char *to)
 	enum file_is is;
 	int rc;
 
-	paths_make(&p, path);
+	paths_make(&p, path, true);
 	rc = is_missing(p.checkpoint) ? -ENOENT : wal_file_open(&f, p.log, O_RDONLY);
 	if (rc != 0)
 		return rc;
@@ -451,7 +446,7 @@ int wal_discard(const char *path)
 	struct wal_paths p;
 	int rc = 0;
 
-	paths_make(&p, path);
+	paths_make(&p, path, true);
 	if (!is_missing(p.log))
 		rc = save_by_rename(p.log, p.log, SAVE_DAMAGED, saved_path);
 	if (rc == 0 && !is_missing(p.checkpoint))

@@ -97,22 +97,6 @@ static uint64_t entry_bytes(uint64_t records_bytes)
 	return (ENTRY_HEAD + records_bytes + WAL_BLOCK - 1) / WAL_BLOCK * WAL_BLOCK;
 }
 
-static int bytes_write(int fd, uint64_t at, const uint8_t *p, size_t len)
-{
-	while (len > 0) {
-		const ssize_t n = pwrite(fd, p, len, (off_t)at);
-
-		if (n <= 0 && (n == 0 || errno != EINTR))
-			return n == 0 ? -EIO : -errno;
-		if (n > 0) {
-			p += n;
-			at += (size_t)n;
-			len -= (size_t)n;
-		}
-	}
-	return 0;
-}
-
 int wal_file_write(const struct wal_file *f, uint64_t *at, const struct core_content *before,
 		   const struct core_change *change, uint32_t checkpoint_bytes)
 {
@@ -135,11 +119,11 @@ int wal_file_write(const struct wal_file *f, uint64_t *at, const struct core_con
 	writer_u64(&w, sum_of(f, records.len > 0 ? records.p : zeros, records.len));
 	writer_u64(&w, sum_of(f, block, w.len));
 	writer_bytes(&w, records.p, here);
-	rc = bytes_write(f->fd, *at, block, sizeof(block));
+	rc = fd_write_at(f->fd, *at, block, sizeof(block));
 	if (rc == 0 && here < records.len)
-		rc = bytes_write(f->fd, *at + WAL_BLOCK, records.p + here, records.len - here);
+		rc = fd_write_at(f->fd, *at + WAL_BLOCK, records.p + here, records.len - here);
 	if (rc == 0 && here < records.len)
-		rc = bytes_write(f->fd, *at + ENTRY_HEAD + records.len, zeros,
+		rc = fd_write_at(f->fd, *at + ENTRY_HEAD + records.len, zeros,
 				 bytes - ENTRY_HEAD - records.len);
 	if (rc == 0 && fdatasync(f->fd) != 0)
 		rc = -errno;
