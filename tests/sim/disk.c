@@ -125,6 +125,18 @@ static void acknowledged_forget_unwitnessed(struct sim *s, const struct vpfile *
 	s->told_n = kept;
 }
 
+/* A new database's first commit can be read before there is a floor. Two nodes that have both lost it may begin without
+ * the third: doc/design/floors.md, "Remaining gaps". An acknowledgement waits for the floor, so that still counts. */
+static void unacknowledged_forget(struct sim *s)
+{
+	size_t kept = 0;
+
+	for (const struct vtold *t = s->told; t < s->told + s->told_n; t++)
+		if (!t->is_done || s->was_told[t->commit % SIM_COMMITS])
+			s->told[kept++] = *t;
+	s->told_n = kept;
+}
+
 /* What was on this disk alone is gone, and nobody is to blame */
 static void vdisk_forget(struct sim *s, const struct vnode *n)
 {
@@ -134,8 +146,11 @@ static void vdisk_forget(struct sim *s, const struct vnode *n)
 	for (uint32_t i = 0; i < SIM_COMMITS; i++)
 		s->is_stored[i] &= others.has[i];
 	s->has_changed_disks = true;
+	s->changed_disks |= 1U << n->pnn;
 	if (durable_floor(s) != 0)
 		return;
+	if (s->changed_disks != 1U << n->pnn)
+		unacknowledged_forget(s);
 	/* Nothing may be left to show that the database has ever had records */
 	for (size_t i = 0; i < s->told_n; i++)
 		if (s->told[i].is_done && !others.has[s->told[i].commit % SIM_COMMITS])

@@ -140,6 +140,7 @@ struct sim {
 	bool has_detaches;
 	bool has_doubts;		   /* see SIM_FOCUS_DOUBTS */
 	bool has_disks, has_changed_disks; /* they are emptied, restored, and get files of others */
+	uint32_t changed_disks;		   /* set of the nodes to which that has happened */
 	bool has_drains;
 	bool has_hangs; /* engines of two nodes stand still, and little else happens */
 	bool has_long_sweeps;
