@@ -69,6 +69,31 @@ static void check_readable(struct sim *s, const struct vengine *e)
 		    e->node->pnn, e->replica.readable.generation, commit);
 }
 
+/* Survivors store what they all hold, so only a commit that may be stored is ever held */
+static void check_held(struct sim *s, const struct vengine *e)
+{
+	const uint32_t commit = vreplica_held(e);
+
+	if (commit != 0 && s->is_conflicting[commit % SIM_COMMITS])
+		sim_fail(s, "I6 (held)", "node %u holds commit %u, which has a conflict",
+			 e->node->pnn, commit);
+}
+
+/* For the same reason, no member of its generation holds a commit that is refused */
+static void check_refused(struct sim *s, const struct vengine *e, uint32_t commit)
+{
+	for (uint32_t i = 0; i < s->n && !s->has_older; i++) {
+		const struct vengine *other = s->node[i].engine;
+
+		if (other != NULL && other->core != NULL && other->is_running &&
+		    (e->nodes & 1U << i) != 0 &&
+		    core_generation(other->core) == core_generation(e->core) &&
+		    vreplica_held(other) == commit)
+			sim_fail(s, "I6 (held)", "commit %u is refused while node %u holds it",
+				 commit, i);
+	}
+}
+
 void check_replica(struct sim *s, struct vengine *e)
 {
 	struct core_db_info info;
@@ -77,6 +102,7 @@ void check_replica(struct sim *s, struct vengine *e)
 		return;
 	check_commit_waits(s, e);
 	check_readable(s, e);
+	check_held(s, e);
 	if (core_generation(e->core) == e->replica.checked_generation ||
 	    !core_node_is_active(e->core, pnn_of(e->node->pnn)) || !vreplica_info(e, &info))
 		return;
@@ -390,6 +416,8 @@ void vcommit_ended(void *world, uint64_t client, uint32_t reqid, int status, con
 	c->has_done = is_done;
 	/* As a client would: nothing has come between, so it is the same commit once more */
 	core_status(e->core, &now);
+	if (status != 0 && now.view == CORE_VIEW_ACTIVE)
+		check_refused(s, e, c->commit);
 	if (!is_done && e->node->pfile.n + 1 + c->is_whole == c->n &&
 	    !s->is_conflicting[c->commit % SIM_COMMITS] && (s->is_quiet || sim_chance(s, 60)) &&
 	    (now.view != CORE_VIEW_ACTIVE || c->tries++ < 20)) {

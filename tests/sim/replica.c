@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "lib/payload.h"
+#include "daemon/core/replicas/replica.h"
 #include "sim.h"
 
 struct vwrite {
@@ -178,6 +179,18 @@ static void vreplica_on_checked(struct sim *s, void *object, void *data, uint64_
 	core_commit_checked(e->core, e->replica.db_id, ((struct vwrite *)data)->ticket,
 			    ((struct vwrite *)data)->rc);
 	vengine_after(e);
+}
+
+uint32_t vreplica_held(const struct vengine *e)
+{
+	const struct db *db = db_get(e->core, e->replica.db_id);
+	const struct prepared *p =
+	    db != NULL && db->replica != NULL ? &db->replica->prepared : NULL;
+	struct vwrite w = { .commit = 0 };
+
+	if (p != NULL && p->fsm.state == PREPARED_HELD && !p->is_whole)
+		vwrite_read(&w, slice_of(p->records, p->len));
+	return w.commit;
 }
 
 bool vreplica_fits(void *world, uint32_t db_id, size_t records_bytes)

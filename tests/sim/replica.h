@@ -69,6 +69,7 @@ void vreplica_keeps(void *world, uint32_t db_id);
 void vreplica_free(struct vnode *n);
 void vreplica_db_content(void *world, uint32_t db_id, struct core_content *content);
 bool vreplica_fits(void *world, uint32_t db_id, size_t records_bytes);
+uint32_t vreplica_held(const struct vengine *e); /* the commit that it has prepared, or 0 */
 bool vreplica_passes(void *world, uint32_t db_id, struct slice records);
 void vreplica_check(void *world, uint32_t db_id, uint64_t ticket, struct slice records,
 		    bool is_lost);
