@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 # The agents; that of the daemon has the daemon's options as its parameters (one list: daemon/common/options.def)
-agent_SCRIPTS = agent/cotdbd agent/smbd agent/witness
-CLEANFILES += agent/cotdbd agent/smbd agent/witness
-# what both have in common
+agent_SCRIPTS = agent/cotdbd agent/events agent/nfs agent/smbd agent/witness
+CLEANFILES += agent/cotdbd agent/events agent/nfs agent/smbd agent/witness
+# what they have in common
 agent_common = -e '/^@common@$$/{' -e 'r $(srcdir)/agent/common.sh' -e d -e '}'
 
 agent/cotdbd: agent/cotdbd.in agent/common.sh agent/parameters.awk daemon/common/options.def Makefile
@@ -15,16 +15,25 @@ agent/cotdbd: agent/cotdbd.in agent/common.sh agent/parameters.awk daemon/common
 		$(srcdir)/agent/cotdbd.in > $@.tmp && \
 	rm -f $@.xml && chmod 755 $@.tmp && mv -f $@.tmp $@
 
+agent_script = $(MKDIR_P) agent && sed $(agent_common) -e '/^@deadline@$$/{' -e 'r $(srcdir)/agent/deadline.sh' -e d -e '}' \
+	-e 's|@sbindir[@]|$(sbindir)|g' -e 's|@libexecdir[@]|$(libexecdir)|g' -e 's|@runstatedir[@]|$(runstatedir)|g' \
+	-e 's|@version[@]|$(PACKAGE_VERSION)|g'
+agent_end = $(srcdir)/$@.in > $@.tmp && chmod 755 $@.tmp && mv -f $@.tmp $@
+
 agent/smbd: agent/smbd.in agent/common.sh Makefile
-	$(AM_V_GEN)$(MKDIR_P) agent && \
-	sed $(agent_common) -e 's|@sbindir[@]|$(sbindir)|g' -e 's|@libexecdir[@]|$(libexecdir)|g' \
-		-e 's|@runstatedir[@]|$(runstatedir)|g' -e 's|@version[@]|$(PACKAGE_VERSION)|g' \
-		$(srcdir)/agent/smbd.in > $@.tmp && \
-	chmod 755 $@.tmp && mv -f $@.tmp $@
+	$(AM_V_GEN)$(agent_script) $(agent_end)
+
+agent/nfs: agent/nfs.in agent/common.sh agent/deadline.sh Makefile
+	$(AM_V_GEN)$(agent_script) $(agent_end)
+
+agent/events: agent/events.in agent/common.sh agent/deadline.sh tools/migrate/settings.def Makefile
+	$(AM_V_GEN)names=$$(sed -n '/SCRIPTS, EVENTS, /!s/^SETTING(SCRIPT, "\([^"]*\)".*/\1/p' $(srcdir)/tools/migrate/settings.def) && \
+	$(agent_script) -e "s|@left_out[@]|$$(echo $$names)|" $(agent_end)
+
+dist_pkgdata_SCRIPTS = agent/alert_notify.sh
 
 agent/witness: agent/witness.in Makefile
-	$(AM_V_GEN)$(MKDIR_P) agent && sed -e 's|@version[@]|$(PACKAGE_VERSION)|g' $(srcdir)/agent/witness.in > $@.tmp && \
-	chmod 755 $@.tmp && mv -f $@.tmp $@
+	$(AM_V_GEN)$(agent_script) $(agent_end)
 
 # what the agent of smbd is built on
 pkglibexec_PROGRAMS += cotdb-smbd-keeper
@@ -49,3 +58,9 @@ cotdb_preload_la_SOURCES = agent/keeper/preload.c agent/keeper/preload.h agent/k
 	lib/codec.c lib/cursor.c lib/smbd/crash.c
 cotdb_preload_la_CFLAGS = $(AM_CFLAGS) -fno-sanitize=all -fvisibility=hidden
 cotdb_preload_la_LDFLAGS = -module -avoid-version -Wc,-fno-sanitize=all
+
+# what the agent of NFS is built on
+pkglibexec_PROGRAMS += cotdb-nfs-keeper
+cotdb_nfs_keeper_SOURCES = agent/nfs_keeper/grace.c agent/nfs_keeper/main.c agent/nfs_keeper/nfs.h \
+	agent/nfs_keeper/probe.c
+cotdb_nfs_keeper_LDADD = libcommon.a libcotdb-base.a $(CPG_LIBS)

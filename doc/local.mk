@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-dist_man_MANS += doc/cotdb-bench.1 doc/cotdb-smb-probe.8 doc/ocf_cotdb_witness.7
+dist_man_MANS += doc/cotdb-bench.1 doc/cotdb-smb-probe.8 doc/ocf_cotdb_events.7 doc/ocf_cotdb_nfs.7 \
+	doc/ocf_cotdb_witness.7
 # The pages whose lists are made from tables.
 man_MANS = doc/cotdb.8 doc/cotdbd.8 doc/ocf_cotdb_cotdbd.7 doc/ocf_cotdb_smbd.7
 CLEANFILES += $(man_MANS)
@@ -17,5 +18,5 @@ doc/ocf_cotdb_smbd.7: doc/ocf_cotdb_smbd.7.in $(manual_awk) agent/keeper/reason.
 	$(AM_V_GEN)$(manual_make) $(srcdir)/agent/keeper/reason.def $(manual_end)
 # whole configurations, to load at once
 exampledir = $(docdir)/examples
-dist_example_DATA = doc/examples/cotdb.crm doc/examples/cotdb.pcs doc/examples/witness.crm \
-	doc/examples/witness.pcs
+dist_example_DATA = doc/examples/cotdb.crm doc/examples/cotdb.pcs doc/examples/events.crm doc/examples/events.pcs \
+	doc/examples/nfs.crm doc/examples/nfs.pcs doc/examples/witness.crm doc/examples/witness.pcs

@@ -63,6 +63,7 @@ Requires:       resource-agents
 Recommends:     ctdb
 Recommends:     logrotate
 Recommends:     samba
+Suggests:       nfs-ganesha
 # for cotdb setup
 Recommends:     openssh-clients
 # for cotdb verify

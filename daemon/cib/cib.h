@@ -156,8 +156,10 @@ bool cib_is_cotdb(const struct cib_primitive *p);
 const struct cib_primitive *cib_cotdb(const struct cib *cib);
 /* Samba's file server, by cotdb's agent or as a service of the system */
 bool cib_is_smbd(const struct cib_primitive *p);
-/* Whether it is ocf:cotdb:witness */
+/* Whether it is ocf:cotdb:witness, ocf:cotdb:nfs, or ocf:cotdb:events */
 bool cib_is_witness(const struct cib_primitive *p);
+bool cib_is_nfs(const struct cib_primitive *p);
+bool cib_is_events(const struct cib_primitive *p);
 /* The same of its other daemons, which cotdb has no agents for */
 bool cib_is_nmbd(const struct cib_primitive *p);
 bool cib_is_winbindd(const struct cib_primitive *p);
@@ -294,6 +296,7 @@ struct cib_corosync {
 	bool is_waiting_for_all; /* wait_for_all: no quorum before all nodes were seen once */
 	bool is_without_quorum;
 	uint32_t token_ms, consensus_ms; /* 0: not known */
+	uint32_t device_sync_ms;	 /* sync_timeout of the quorum device; 0: there is none */
 	struct cib_member *members;
 	size_t n_members;
 	/* By cib_corosync_addresses(): addresses that are loopback here, and those of which corosync

@@ -81,6 +81,19 @@ static bool has_no_quorum(void)
 	return is_quorate == 0;
 }
 
+/* The default is that of corosync-qdevice(8) */
+static uint32_t device_sync_ms(cmap_handle_t cmap)
+{
+	uint32_t ms = 30000;
+	char *model = NULL;
+
+	if (cmap_get_string(cmap, "quorum.device.model", &model) != CS_OK)
+		return 0;
+	free(model);
+	(void)cmap_get_uint32(cmap, "quorum.device.sync_timeout", &ms);
+	return ms;
+}
+
 int cib_corosync_read(struct cib_corosync *c)
 {
 	cmap_handle_t cmap;
@@ -95,6 +108,7 @@ int cib_corosync_read(struct cib_corosync *c)
 	c->is_waiting_for_all = get_flag(cmap, "runtime.votequorum.wait_for_all_status");
 	(void)cmap_get_uint32(cmap, "runtime.config.totem.token", &c->token_ms);
 	(void)cmap_get_uint32(cmap, "runtime.config.totem.consensus", &c->consensus_ms);
+	c->device_sync_ms = device_sync_ms(cmap);
 	c->is_without_quorum = has_no_quorum();
 	c->is_crypto_off = !corosync_is_encrypted(cmap);
 	c->can_encrypt = corosync_can_encrypt(cmap);

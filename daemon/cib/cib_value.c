@@ -269,6 +269,16 @@ bool cib_is_witness(const struct cib_primitive *p)
 	return is_of_cotdb(p, "witness");
 }
 
+bool cib_is_nfs(const struct cib_primitive *p)
+{
+	return is_of_cotdb(p, "nfs");
+}
+
+bool cib_is_events(const struct cib_primitive *p)
+{
+	return is_of_cotdb(p, "events");
+}
+
 bool cib_is_nmbd(const struct cib_primitive *p)
 {
 	static const char *const names[] = { "nmbd", "nmb", "sernet-samba-nmbd" };

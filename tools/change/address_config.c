@@ -377,6 +377,24 @@ static void witness_order(const struct cib *cib, struct layout_plan *plan, json 
 	}
 }
 
+/* CTDB's event scripts expect to hear of every address. An NFS server would give new clients access, so none is added. */
+static xmlDoc *events_merge(const struct cib *cib, xmlDoc *doc, json *steps)
+{
+	struct layout_plan plan = { .n = 0 };
+	bool has_scripts = false;
+
+	FOR_EACH_PRIMITIVE (p, cib)
+		has_scripts |= cib_is_events(p) && p->clone_id != NULL;
+	if (!has_scripts)
+		return doc;
+	FOR_EACH_IN (step, steps)
+		layout_address_events(&plan, field_text(step, "resource", ""),
+				      field_text(step, "address", ""));
+	doc = edit_merge(doc, &plan);
+	layout_free(&plan);
+	return doc;
+}
+
 /* The rule of release 0.4 that says the same, or NULL */
 static const xmlNode *old_rule_of(const struct insertion *in, const struct layout_object *rule)
 {
@@ -507,7 +525,7 @@ xmlDoc *addresses_insert(const struct cluster_state *state, const struct cib_pri
 	witness_order(state->cib, &in.plan, steps);
 	objects_keep(&in, is_short);
 	constraints_extend(&in, order, place, steps);
-	after = plan_merge(&in, steps);
+	after = events_merge(state->cib, plan_merge(&in, steps), steps);
 	free(in.kept.object);
 	layout_free(&in.plan);
 	free(in.list);

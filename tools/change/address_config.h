@@ -20,7 +20,10 @@ void bans_drop(xmlDoc *doc, const char *id);
 
 /* Whether the element names the resource in an attribute. Sets do not count. */
 bool refers_to(const xmlNode *constraint, const char *id);
-/* Returns a copy of the CIB without the resources and everything that refers to them, which the caller frees. */
+/* Whether it is the NFS server or the events of an "address" of the steps, and so useless without that */
+bool goes_with_addresses(const struct cib_primitive *p, json *steps);
+/* Returns a copy of the CIB without the resources, those that go with them, and everything that refers to any of these.
+ * The caller frees it. */
 xmlDoc *addresses_delete(const struct cluster_state *state, json *steps);
 /* Makes that change in the cluster */
 bool resources_delete(const struct operation *o, json *steps, char why[WHY_SIZE]);

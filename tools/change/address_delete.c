@@ -4,6 +4,7 @@
 #include "address_config.h"
 
 #include <stdlib.h>
+#include <strings.h>
 
 bool refers_to(const xmlNode *constraint, const char *id)
 {
@@ -88,19 +89,35 @@ static void references_delete(xmlDoc *doc, const char *id)
 		member_delete(doc, tag, "obj_ref", id);
 }
 
+static void primitive_delete(xmlDoc *doc, const char *id)
+{
+	xmlNode *resources = edit_section(doc, "resources");
+	xmlNode *group = parent_find(resources, "primitive", id);
+
+	member_delete(doc, group != NULL ? group : resources, "primitive", id);
+	references_delete(doc, id);
+	bans_drop(doc, id);
+}
+
+bool goes_with_addresses(const struct cib_primitive *p, json *steps)
+{
+	const char *ip = cib_is_nfs(p) || cib_is_events(p) ? cib_param(p, "ip").text : NULL;
+
+	FOR_EACH_IN (step, ip != NULL ? steps : NULL)
+		if (strcasecmp(ip, field_text(step, "address", "")) == 0)
+			return true;
+	return false;
+}
+
 xmlDoc *addresses_delete(const struct cluster_state *state, json *steps)
 {
 	xmlDoc *after = edit_copy(state->cib->doc);
-	xmlNode *resources = edit_section(after, "resources");
 
-	FOR_EACH_IN (step, steps) {
-		const char *id = field_text(step, "resource", "");
-		xmlNode *group = parent_find(resources, "primitive", id);
-
-		member_delete(after, group != NULL ? group : resources, "primitive", id);
-		references_delete(after, id);
-		bans_drop(after, id);
-	}
+	FOR_EACH_IN (step, steps)
+		primitive_delete(after, field_text(step, "resource", ""));
+	FOR_EACH_PRIMITIVE (p, state->cib)
+		if (goes_with_addresses(p, steps))
+			primitive_delete(after, p->id);
 	return after;
 }
 

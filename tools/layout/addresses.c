@@ -69,15 +69,14 @@ static void primitive_add(struct layout_plan *plan, const struct layout_spec *sp
 	layout_mark(o, spec);
 }
 
-/* The stem for the ids of an address's own constraints: l_ip1_link for p_ip1 */
-static const char *stem(const char *id)
+const char *layout_address_stem(const char *id)
 {
 	return is_numbered(id) ? id + strlen("p_") : id;
 }
 
 static void own_link_rule_add(struct layout_plan *plan, const char *address)
 {
-	char *id = text_format("l_%s_link", stem(address));
+	char *id = text_format("l_%s_link", layout_address_stem(address));
 
 	(void)layout_link_rule(plan, id, address);
 	free(id);
@@ -86,8 +85,8 @@ static void own_link_rule_add(struct layout_plan *plan, const char *address)
 static void own_rules_add(struct layout_plan *plan, const struct layout_spec *spec,
 			  const char *address, const char *smbd_primitive)
 {
-	char *served = text_format("l_%s_served", stem(address)),
-	     *ready = text_format("l_%s_ready", stem(address));
+	char *served = text_format("l_%s_served", layout_address_stem(address)),
+	     *ready = text_format("l_%s_ready", layout_address_stem(address));
 
 	(void)layout_served_rule(plan, served, address, smbd_primitive);
 	if (!spec->has_start_order)
@@ -249,15 +248,16 @@ void layout_addresses_long(struct layout_plan *plan, const struct layout_spec *s
 
 		if (spec->addresses[i].exists)
 			continue;
-		order = text_format("o_smbd_%s", stem(ids[i]));
-		place = text_format("l_%s_smbd", stem(ids[i]));
+		order = text_format("o_smbd_%s", layout_address_stem(ids[i]));
+		place = text_format("l_%s_smbd", layout_address_stem(ids[i]));
 		primitive_add(plan, spec, &spec->addresses[i], ids[i]);
 		(void)order_add(plan, spec, order, smbd, ids[i]);
 		(void)layout_colocation(plan, place, ids[i], smbd);
 		own_rules_add(plan, spec, ids[i], smbd_primitive);
 		before = set_before(ids, subnets, i, set);
 		if (before > 0)
-			apart_add(plan, text_format("l_%s_apart", stem(ids[i])), set, before)
+			apart_add(plan, text_format("l_%s_apart", layout_address_stem(ids[i])), set,
+				  before)
 			    ->base = text_copy(ids[i]);
 		free(order);
 		free(place);

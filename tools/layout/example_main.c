@@ -48,31 +48,60 @@ static const struct {
 	{ "p_witness", "" },
 	{ "o_ip1_witness",
   "# What starts after an address stops before it. Optional: an address that moves alone leaves the clone as it is\n" },
+	{ "p_ip1_nfs",
+  "# Each service address has a server of its own. With critical=false, one that fails does not move its address.\n"
+  "# CHANGE: ip, and exports if the cluster filesystem is elsewhere\n" },
+	{ "p_ip2_nfs", "# The same for each further address. CHANGE: ip, exports\n" },
+	{ "p_events",
+  "# The events of each node. The scripts are in /etc/ctdb/events/legacy.\n" },
+	{ "p_ip1_events",
+  "# takeip and releaseip of one address, which leaves a node where the scripts keep failing. CHANGE: ip\n" },
+	{ "p_ip2_events", "# The same for each further address. CHANGE: ip\n" },
 	/* clang-format on */
 };
 
-static void head(bool is_witness, enum layout_tool tool)
+static void nfs_add(struct layout_plan *plan, const struct layout_spec *spec)
 {
-	const char *name = is_witness ? "witness" : "cotdb";
+	layout_nfs(plan, spec, "/clusterfs/.cotdb/exports.conf");
+}
+
+static void events_add(struct layout_plan *plan, const struct layout_spec *spec)
+{
+	(void)layout_events(plan, spec, 0, 0);
+	layout_address_events(plan, "p_ip1", spec->addresses[0].ip);
+	layout_address_events(plan, "p_ip2", spec->addresses[1].ip);
+}
+
+static const struct example {
+	const char *name, *purpose;
+	const char *see; /* NULL for the example that the others add to */
+	void (*add)(struct layout_plan *plan, const struct layout_spec *spec);
+} examples[] = {
+	{ "cotdb", "a file server on all nodes of a cluster", NULL, layout_cluster },
+	{ "witness",
+	  "clients of Samba's witness service move to another node before their address leaves",
+	  "configure.md says what smb.conf needs", layout_witness },
+	{ "nfs", "NFS 4.1 on the service addresses", "nfs.md says what comes first", nfs_add },
+	{ "events", "CTDB's event scripts", "see ocf_cotdb_events(7)", events_add },
+};
+
+static void head(const struct example *e, enum layout_tool tool)
+{
+	const char *name = e->name;
 	bool is_crm = tool == LAYOUT_CRM;
 
 	if (!is_crm)
 		puts("# shellcheck shell=sh disable=SC1010  # pcs has a word \"then\"");
-	printf("# SPDX-License-Identifier: GPL-3.0-or-later\n# %s.%s: ", name,
-	       is_crm ? "crm" : "pcs");
-	if (is_witness)
-		printf("clients of Samba's witness service move to another node before their "
-		       "address leaves, for %s.\n# An addition to cotdb.%s; configure.md says what "
-		       "smb.conf needs.\n",
-		       is_crm ? "crmsh" : "pcs", is_crm ? "crm" : "pcs");
+	printf("# SPDX-License-Identifier: GPL-3.0-or-later\n# %s.%s: %s, for %s.", name,
+	       is_crm ? "crm" : "pcs", e->purpose, is_crm ? "crmsh" : "pcs");
+	if (e->see != NULL)
+		printf("\n# An addition to cotdb.%s; %s.\n", is_crm ? "crm" : "pcs", e->see);
 	else
-		printf("a file server on all nodes of a cluster, for %s. Change what is marked "
-		       "with CHANGE, then:\n",
-		       is_crm ? "crmsh" : "pcs");
+		puts(" Change what is marked with CHANGE, then:");
 	printf(is_crm ? "#\n#     crm configure load update %s.crm\n" : "#\n#     sh %s.pcs\n",
 	       name);
 	puts("#     cotdb check\n#");
-	if (!is_witness)
+	if (e->see == NULL)
 		puts("# Needed before: fencing, with a device for each node, and "
 		     "stonith-enabled=true.");
 	printf(is_crm ? "# Resources that have these names already are replaced. The same for pcs "
@@ -110,8 +139,6 @@ static void plan_print(const struct layout_plan *plan, enum layout_tool tool)
 
 int main(int argc, char **argv)
 {
-	static const char *const names[] = { "cotdb.crm", "cotdb.pcs", "witness.crm",
-					     "witness.pcs" };
 	static const struct layout_filesystem gfs2 = { .device = "/dev/shared/files",
 						       .directory = "/clusterfs",
 						       .fstype = "gfs2" };
@@ -127,18 +154,21 @@ int main(int argc, char **argv)
 		.n_addresses = COUNT(addresses),
 	};
 
-	for (size_t i = 0; i < COUNT(names) && argc == 2; i++) {
+	for (size_t i = 0; i < 2 * COUNT(examples) && argc == 2; i++) {
+		const struct example *e = &examples[i / 2];
 		enum layout_tool tool = i % 2 == 0 ? LAYOUT_CRM : LAYOUT_PCS;
 		struct layout_plan plan = { .n = 0 };
+		char file[32];
 
-		if (strcmp(argv[1], names[i]) != 0)
+		(void)snprintf(file, sizeof(file), "%s.%s", e->name, i % 2 == 0 ? "crm" : "pcs");
+		if (strcmp(argv[1], file) != 0)
 			continue;
-		(i < 2 ? layout_cluster : layout_witness)(&plan, &spec);
-		head(i >= 2, tool);
+		e->add(&plan, &spec);
+		head(e, tool);
 		plan_print(&plan, tool);
 		layout_free(&plan);
 		return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 	}
-	fputs("usage: layout-example cotdb.crm|cotdb.pcs|witness.crm|witness.pcs\n", stderr);
+	fputs("usage: layout-example {cotdb|witness|nfs|events}.{crm|pcs}\n", stderr);
 	return EXIT_FAILURE;
 }

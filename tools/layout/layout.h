@@ -235,6 +235,14 @@ void layout_witness(struct layout_plan *plan, const struct layout_spec *spec);
 /* Adds the clone c_nmbd, of that agent */
 void layout_nmbd(struct layout_plan *plan, const struct layout_spec *spec, const char *agent);
 
+/* Adds an NFS server for each address of the spec. exports: the path of their file */
+void layout_nfs(struct layout_plan *plan, const struct layout_spec *spec, const char *exports);
+/* Adds the clone c_events, and lends its primitive. The times are ctdbd's MonitorInterval and EventScriptTimeout, or 0. */
+struct layout_object *layout_events(struct layout_plan *plan, const struct layout_spec *spec,
+				    unsigned int monitor_s, unsigned int event_s);
+/* Adds what an address needs beside that clone. address: its id */
+void layout_address_events(struct layout_plan *plan, const char *address, const char *ip);
+
 /* These add single objects, and the plan lends the result. kind: "Mandatory" or "Optional" */
 struct layout_object *layout_order(struct layout_plan *plan, const char *id, const char *kind,
 				   const char *first, const char *then);

@@ -5,6 +5,7 @@ liblayout_a_SOURCES = \
 	tools/layout/addresses.c \
 	tools/layout/anchors.c \
 	tools/layout/cluster.c \
+	tools/layout/followers.c \
 	tools/layout/layout.h \
 	tools/layout/plan.c tools/layout/plan.h \
 	tools/layout/print.c \

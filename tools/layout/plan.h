@@ -23,6 +23,8 @@ void layout_mark(struct layout_object *o, const struct layout_spec *spec);
 
 /* The ids of the spec's addresses, in its order, for text_list_free() (addresses.c) */
 char **layout_address_ids(const struct layout_spec *spec);
+/* The stem for the ids of an address's own constraints: l_ip1_link for p_ip1 */
+const char *layout_address_stem(const char *id);
 /* Prints the whole plan as <configuration> (xml.c) */
 void layout_print_xml(FILE *out, const struct layout_plan *plan);
 

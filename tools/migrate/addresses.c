@@ -44,6 +44,7 @@ static void addresses_write(struct migrate_writer *w)
 			   "earlier: configure.md, \"Addresses\".");
 	layout_properties(&plan, &spec);
 	migrate_write_plan(w, &plan);
+	w->addresses = c->addresses;
 	free(list);
 }
 

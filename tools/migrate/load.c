@@ -238,7 +238,10 @@ static void old_script(struct migrate_config *c, const char *directory, const ch
 	(void)directory;
 	if (row != NULL && strcmp(row->name, "*") == 0 && strcmp(name, "README") != 0 &&
 	    !is_left_over(name))
-		migrate_add(c, MIGRATE_SCRIPT, file, 0, name, "", false);
+		migrate_void(
+		    migrate_add(c, MIGRATE_SCRIPT, file, 0, name, "", false),
+		    "ocf:cotdb:events runs only " SCRIPTS "/NN.NAME.script, as ctdbd has "
+		    "since 4.9: move it there on every node, and run cotdb migrate again.");
 }
 
 /* A script that notify.sh runs */
@@ -250,10 +253,30 @@ static void notification(struct migrate_config *c, const char *directory, const 
 		migrate_add(c, MIGRATE_FILE, file, 0, file, "", false);
 }
 
+/* CTDB's own notify.sh only passes the event on to the scripts of a directory, and so names none */
+static bool notify_is_own(struct migrate_config *c, const char *directory)
+{
+	char *text =
+	    is_enabled(directory, "notify.sh") ? file_read(c, directory, "notify.sh") : NULL;
+	bool has_loop = false, names_event = false;
+	unsigned int number = 0;
+
+	for (char *rest = text, *line;
+	     text != NULL && (line = migrate_line(&rest, &number)) != NULL;) {
+		has_loop |= strstr(line, "for i in \"${nd}/\"") == line;
+		names_event |= *line != '#' &&
+			       (strstr(line, "healthy") != NULL || strstr(line, "startup") != NULL);
+	}
+	free(text);
+	return number > 0 && (names_event || !has_loop);
+}
+
 static void other_file(struct migrate_config *c, const char *directory, const char *file,
 		       const char *name)
 {
-	(void)directory, (void)file;
+	(void)file;
+	if (strcmp(name, "notify.sh") == 0 && !notify_is_own(c, directory))
+		return;
 	for (size_t i = 0; i < sizeof(ordinary) / sizeof(ordinary[0]); i++)
 		if (strcmp(name, ordinary[i]) == 0)
 			return;
@@ -312,6 +335,7 @@ static void repeated_judge(struct migrate_config *c)
 		struct migrate_item *i = &c->item[k];
 
 		if (i->row != NULL && i->row->use != MIGRATE_NONE && !i->is_void &&
+		    i->row->kind != MIGRATE_SCRIPT && i->row->kind != MIGRATE_FILE &&
 		    (*migrate_number(&seen, i->row->name))++ > 0)
 			migrate_void(i, "A value that ctdbd reads later overrides it.");
 	}

@@ -10,6 +10,7 @@ libmigrate_a_SOURCES = \
 	tools/migrate/old.c tools/migrate/old.h \
 	tools/migrate/parse.c \
 	tools/migrate/places.c \
+	tools/migrate/scripts.c \
 	tools/migrate/settings.c tools/migrate/settings.def \
 	tools/migrate/shell.c \
 	tools/migrate/smb_conf.c \

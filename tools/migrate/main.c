@@ -13,8 +13,6 @@
 #include "old.h"
 #include "tools/common/tool.h"
 
-#define CTDB_CONFIG_DIR "/etc/ctdb"
-
 struct request {
 	struct migrate_spec spec;
 	const char *cib_file; /* NULL: the running cluster's */
@@ -156,9 +154,9 @@ static int script_print(struct tool *t, struct migrate_config *c, struct migrate
 	if (out == NULL)
 		abort();
 	if (spec->directory == NULL)
-		spec->directory = old != NULL
-				      ? migrate_old_param(old, "ctdb_config_dir", CTDB_CONFIG_DIR)
-				      : CTDB_CONFIG_DIR;
+		spec->directory =
+		    old != NULL ? migrate_old_param(old, "ctdb_config_dir", MIGRATE_CONFIG_DIR)
+				: MIGRATE_CONFIG_DIR;
 	migrate_load(c, spec->directory);
 	if (old != NULL)
 		migrate_switch(old, spec, out);

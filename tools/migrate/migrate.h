@@ -13,6 +13,7 @@
  *   old.h        a ctdbd that Pacemaker runs, and its files
  *   write.c      the script
  *   addresses.c  its part for the public addresses
+ *   scripts.c    its part for event scripts and notifications
  */
 #ifndef COTDB_MIGRATE_H
 #define COTDB_MIGRATE_H
@@ -24,6 +25,8 @@
 #include "tools/common/quote.h"
 #include "tools/layout/layout.h"
 
+#define MIGRATE_CONFIG_DIR "/etc/ctdb"
+
 enum migrate_kind {
 	MIGRATE_CONF,
 	MIGRATE_VARIABLE,
@@ -32,7 +35,14 @@ enum migrate_kind {
 	MIGRATE_FILE,
 	MIGRATE_PARAMETER, /* of ocf:heartbeat:CTDB */
 };
-enum migrate_place { MIGRATE_CLUSTER, MIGRATE_COTDB, MIGRATE_SMBD, MIGRATE_ADDRESS, MIGRATE_OTHER };
+enum migrate_place {
+	MIGRATE_CLUSTER,
+	MIGRATE_COTDB,
+	MIGRATE_SMBD,
+	MIGRATE_ADDRESS,
+	MIGRATE_SCRIPTS,
+	MIGRATE_OTHER
+};
 enum migrate_use {
 	MIGRATE_NONE,
 	MIGRATE_LOCK,
@@ -52,6 +62,9 @@ enum migrate_use {
 	MIGRATE_ADDRESSES_FILE,
 	MIGRATE_INTERFACE,
 	MIGRATE_NO_ADDRESSES,
+	MIGRATE_EVENTS, /* a script that ocf:cotdb:events runs */
+	MIGRATE_EVENT_TIMEOUT,
+	MIGRATE_NOTIFY,
 };
 
 struct migrate_row {

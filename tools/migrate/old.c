@@ -30,7 +30,8 @@ static const struct migrate_row parameters[] = {
 	PARAMETER(
 	    "ctdb_socket", COTDB, NONE,
 	    "ctdbd does not use it: it listens where Samba was built to look, as cotdb does."),
-	PARAMETER("ctdb_config_dir", COTDB, NONE, "cotdb has no configuration files."),
+	PARAMETER("ctdb_config_dir", SCRIPTS, NONE,
+		  "Corresponds to the parameter config_dir of ocf:cotdb:events."),
 	PARAMETER("ctdb_binary", COTDB, NONE, NO_PROGRAM),
 	PARAMETER("ctdbd_binary", COTDB, NONE, NO_PROGRAM),
 	PARAMETER("ctdb_rundir", COTDB, NONE, NO_PROGRAM),

@@ -541,6 +541,7 @@ static void carried_fill(struct script *s, char **nmbd, char **addresses)
 		.nmbd_service = migrate_old_param(old, "ctdb_service_nmb", NULL),
 		.smb_conf = old->starts_smbd ? migrate_old_param(old, "smb_conf", NULL) : NULL,
 		.service_addresses = **addresses != '\0' ? *addresses : NULL,
+		.config_dir = migrate_old_param(old, "ctdb_config_dir", NULL),
 		.clone_max = cib_score(most),
 	};
 }

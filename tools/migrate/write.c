@@ -97,6 +97,10 @@ static void end_write(struct migrate_writer *w)
 	migrate_comment(
 	    w, "To delete all these resources again, when c_smbd and c_cotdb are stopped:");
 	fputc('#', w->out);
+	if (has_made(w, MIGRATE_ALERT))
+		fputs(is_crm ? " crm configure delete " MIGRATE_ALERT " &&"
+			     : " pcs alert remove " MIGRATE_ALERT " &&",
+		      w->out);
 	if (!is_crm && has_made(w, LAYOUT_IPS_PLACE))
 		pcs_addresses_untie(w);
 	fputs(is_crm ? " crm configure delete --force" : " for id in", w->out);
@@ -308,6 +312,7 @@ void migrate_write_resources(struct migrate_writer *w)
 	nmbd_write(w);
 	fputc('\n', w->out);
 	migrate_addresses(w);
+	migrate_scripts(w);
 }
 
 void migrate_write(struct migrate_config *c, const struct migrate_spec *spec, FILE *out)

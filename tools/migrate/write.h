@@ -5,13 +5,15 @@
 
 #include "migrate.h"
 
+#define MIGRATE_ALERT "a_notify"
+
 /* What Pacemaker's configuration says beside ctdbd's files, if it has run ctdbd (old.h); NULL: nothing */
 struct migrate_carried {
 	bool has_constraints; /* those with the filesystem are written with the others */
 	bool has_smbd, has_winbindd;
 	const char *nmbd_agent;	  /* of its resource */
 	const char *nmbd_service; /* if it has none, but ctdbd runs it */
-	const char *smb_conf, *service_addresses;
+	const char *smb_conf, *service_addresses, *config_dir;
 	long clone_max; /* 0: not set */
 };
 
@@ -23,6 +25,7 @@ struct migrate_writer {
 	size_t ids;
 	char **made; /* the ids of these, and of the clones and constraints */
 	size_t mades;
+	size_t addresses; /* how many of the public addresses were written, as p_ip1 and so on */
 	struct migrate_carried carried;
 };
 
@@ -31,6 +34,8 @@ void migrate_writer_free(struct migrate_writer *w);
 /* Parts of a script (write.c): comments on what has no resource; the resources and their constraints */
 void migrate_write_settings(struct migrate_writer *w);
 void migrate_write_resources(struct migrate_writer *w);
+/* The last of these resources (scripts.c) */
+void migrate_scripts(struct migrate_writer *w);
 /* Whether the resources include one for nmbd */
 bool migrate_has_nmbd(const struct migrate_writer *w);
 

@@ -188,6 +188,9 @@ static int deletion_judge(struct operation *o, json *steps)
 	int code = ties_judge(o, after);
 	char why[WHY_SIZE];
 
+	FOR_EACH_PRIMITIVE (p, o->state.cib)
+		if (code == 0 && goes_with_addresses(p, steps))
+			say(o, "This also deletes %s.", p->id);
 	if (code == 0)
 		constraints_report(o, after);
 	if (code == 0)
