@@ -98,6 +98,14 @@ static void print_json(const struct cib_findings *f, const struct cib_corosync *
 	(void)json_print(out, o, JSON_ON_LINES);
 }
 
+/* Debian's place for SBD's settings, and the others' */
+static unsigned int own_watchdog_s(void)
+{
+	const unsigned int seconds = check_watchdog_read("/etc/default/sbd");
+
+	return seconds != 0 ? seconds : check_watchdog_read("/etc/sysconfig/sbd");
+}
+
 int check_configuration(const struct cib *cib, struct cib_corosync *corosync, const char *schema,
 			bool is_live, struct cib_findings *f)
 {
@@ -105,6 +113,7 @@ int check_configuration(const struct cib *cib, struct cib_corosync *corosync, co
 		cib_corosync_addresses(corosync);
 	cib_check(cib, corosync, NULL, f);
 	check_keeping(cib, f);
+	check_watchdog(cib, corosync, is_live ? own_watchdog_s() : 0, f);
 	if (is_live)
 		check_systemd(cib, CHECK_SYSTEMD, corosync->own_nodeid, f);
 	return cib_schema_check(cib, schema, f);

@@ -33,6 +33,11 @@ void check_in_force(const struct cib *cib, struct json_object *statuses, struct 
  * folder: that of its configuration, /etc/systemd/system */
 void check_systemd(const struct cib *cib, const char *folder, uint32_t nodeid,
 		   struct cib_findings *f);
+/* watchdog.c: SBD_WATCHDOG_TIMEOUT of that file, in seconds; and the findings about fencing by watchdog. watchdog_s 0:
+ * it is not known. */
+unsigned int check_watchdog_read(const char *path);
+void check_watchdog(const struct cib *cib, const struct cib_corosync *corosync,
+		    unsigned int watchdog_s, struct cib_findings *f);
 /* The rules that every caller applies, because they wait for no other program. is_live: the CIB is this node's.
  * Returns 0, or -errno if the schema cannot be used. */
 int check_configuration(const struct cib *cib, struct cib_corosync *corosync, const char *schema,

@@ -30,6 +30,8 @@ libcheck_a_SOURCES = \
 	tools/check/keeping.c tools/check/keeping.h \
 	tools/check/lock_exposure.c \
 	tools/check/multichannel.c \
+	tools/check/nfs.c \
+	tools/check/nfs_exports.c tools/check/nfs_exports.h \
 	tools/check/options.c \
 	tools/check/own_findings.c \
 	tools/check/problems.c \
@@ -45,7 +47,8 @@ libcheck_a_SOURCES = \
 	tools/check/systemd.c \
 	tools/check/takeover.c \
 	tools/check/transition.c tools/check/transition.h \
-	tools/check/votes.c tools/check/votes.h
+	tools/check/votes.c tools/check/votes.h \
+	tools/check/watchdog.c
 
 # cotdb check
 pkglibexec_PROGRAMS += cotdb-check

@@ -231,8 +231,10 @@ static void check_one(const struct cib *cib, const struct cib_primitive *smbd,
 		goto out;
 	check_shares(&conf, MOUNTS_PATH, nodeid, f);
 	check_share_mounts(cib, smbd, &conf, MOUNTS_PATH, f);
-	if (c->reads_storage)
+	if (c->reads_storage) {
 		check_lock_exposure(cib, &conf, c->timeout_ms / 2, nodeid, f);
+		check_nfs(cib, &conf, MOUNT_DETAILS_PATH, c->timeout_ms / 2, nodeid, f);
+	}
 	check_multichannel(cib, &conf, log, nodeid, f);
 	check_handles_ignored(log, nodeid, f);
 	check_takeover(&conf, log, is_background, c->timeout_ms, nodeid, f);

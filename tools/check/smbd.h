@@ -54,6 +54,11 @@ void check_share_mounts(const struct cib *cib, const struct cib_primitive *smbd,
 void check_lock_exposure(const struct cib *cib, const struct smb_conf *conf,
 			 unsigned int timeout_ms, uint32_t nodeid, struct cib_findings *f);
 
+/* nfs.c: the exports of ocf:cotdb:nfs that overlap a share or contain cotdb's files. mounts_path: a file like
+ * /proc/self/mountinfo. The filesystem gets timeout_ms. */
+void check_nfs(const struct cib *cib, const struct smb_conf *conf, const char *mounts_path,
+	       unsigned int timeout_ms, uint32_t nodeid, struct cib_findings *f);
+
 /* takeover.c: what the registry grants, and the single server before it did not; log: testparm's, for conf. In the
  * background only write lists and "copy" are checked, and the old smb.conf is loaded only for a suspect share.
  * timeout_ms: for each run of testparm. */

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <strings.h>
 #include <unistd.h>
+#include "daemon/cib/cib_corosync.h"
 #include "daemon/cib/cib_fetch.h"
 #include "daemon/cib/cib_xml.h"
 
@@ -141,6 +142,15 @@ static void nodes_check(struct setup *s)
 		setup_refuse(s, "%s will not serve; run setup on a node that will", s->node);
 }
 
+static bool is_two_node(void)
+{
+	struct cib_corosync corosync;
+	const bool is_set = cib_corosync_read(&corosync) == 0 && corosync.is_two_node;
+
+	cib_corosync_free(&corosync);
+	return is_set;
+}
+
 void cluster_properties_check(struct setup *s)
 {
 	const struct cib_fencing_option enabled = cib_fencing_option(s->cib, "enabled");
@@ -154,8 +164,12 @@ void cluster_properties_check(struct setup *s)
 	if (!cib_has_fencing_device(s->cib) && stopped != NULL)
 		setup_refuse(s, "the fencing device %s is stopped; start it", stopped->id);
 	else if (!cib_has_fencing_device(s->cib))
-		setup_refuse(s,
-			     "there is no fencing device; add one (install.md, \"A new cluster\")");
+		setup_refuse(
+		    s, "there is no fencing device; add one, or let SBD use the nodes' watchdogs "
+		       "(install.md, \"Choose the fencing\")");
+	if (cib_has_watchdog_fencing(s->cib) && is_two_node())
+		setup_refuse(s, "fencing by watchdog needs a third node or a quorum device "
+				"(install.md, \"Without a fencing device\")");
 	if (cib_hands_off(s->cib, NULL, NULL) != CIB_MANAGED)
 		setup_refuse(s, "Pacemaker would not start anything; end its maintenance-mode");
 	if (!cib_is_true(cib_property(s->cib, "symmetric-cluster"), true))

@@ -37,6 +37,8 @@ ELSEWHERE = {
                                "check/restriction-lost", "health/home-local", "usermod --home"),
     "samba/test_streams.py": ("health/stream-ids-differ", "check/stream-ids-differ"),
     "samba/test_verify_domain.py": ("verify/name-unresolved", "net ads dns"),
+    "sites/test_nfs.py": ("check/nfs-locks", "check/nfs-exposes", "check/nfs-unchecked"),
+    "vm/long-systemd-watchdog": ("check/watchdog-timeout",),
     "samba/test-migrate": ("cotdb migrate",)}
 
 CANNOT_RUN = {
@@ -54,7 +56,7 @@ IN_WORDS = """
     check/fencing-names check/fileid-partly check/globally-unique check/handles-announced check/in-bundle
     check/local-opens-directory check/local-opens-persistent check/loopback-address check/low-space
     check/no-persistent-handles check/node-remote check/nodeid-made check/nodeid-too-high
-    check/one-server check/promotable check/schema check/several-resources
+    check/one-server check/promotable check/schema check/several-resources check/watchdog-two-node
     health/database-large health/floors-unwritten health/mixed-versions health/node-untested
     verify/file-left verify/no-shares""".split()
 

@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/* test_check_nfs.c: which exports `cotdb check` finds beside a share or above cotdb's files, however they are written */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+#include <cmocka.h>
+#include "tools/check/nfs_exports.h"
+#include "tools/check/smbd.h"
+#include "tools/common/text_list.h"
+
+#define MOUNTS                                                                                     \
+	"1 0 8:1 / / rw - ext4 /dev/sda1 rw\n"                                                     \
+	"2 1 253:0 / /no-fs rw - gfs2 /dev/mapper/files rw\n"                                      \
+	"3 1 253:0 /a/b /no-bound rw - gfs2 /dev/mapper/files rw\n"                                \
+	"4 1 0:50 / /no-gluster rw - fuse.glusterfs localhost:/v rw\n"
+#define VFS(path)	"EXPORT { Export_Id = 1; Path = " path "; FSAL { Name = VFS; } }\n"
+#define GLUSTER(values) "EXPORT { Path = /x; FSAL { Name = GLUSTER; " values " } }\n"
+#define SHARE(path)	"[s]\n\tpath = " path "\n"
+#define BOTH		"\toplocks = No\n"
+
+static const struct {
+	const char *exports, *share, *rules;
+} rows[] = {
+	{ VFS("/no-fs/a"), SHARE("/no-fs/a"), "nfs-locks " },
+	{ VFS("/no-fs/a"), SHARE("/no-fs/a") BOTH, "" },
+	{ VFS("/no-fs/a"), SHARE("/no-fs/a") BOTH "\tposix locking = No\n", "nfs-locks " },
+	{ VFS("/no-fs/a/"), SHARE("/no-fs/a/%U"), "nfs-locks " },
+	{ VFS("/no-fs/a/b/c"), SHARE("/no-fs/a"), "nfs-locks " },
+	{ VFS("/no-fs/a"), SHARE("/no-fs/ab"), "" },
+	{ VFS("/no-bound"), SHARE("/no-fs/a"), "nfs-locks " },
+	{ VFS("/no-bound"), SHARE("/no-fs/b"), "" },
+	{ VFS("\"/no-fs/a b;#\""), SHARE("/no-fs/a b;#"), "nfs-locks " },
+	{ "# " VFS("/no-fs/a") "export\r\n{\r\n\tpath='/no-fs/b'; # Path = /no-fs/a;\r\n}\r\n",
+	  SHARE("/no-fs/a"), "" },
+	{ "export\r\n{\r\n\tCLIENT { Path = /x; }\r\n\tpath='/no-fs/a';\r\n}\r\n",
+	  SHARE("/no-fs/a"), "nfs-locks " },
+	{ VFS("/no-fs"), SHARE("/no-fs/a") BOTH, "nfs-exposes " },
+	{ VFS("/no-fs/.cotdb"), "", "nfs-exposes " },
+	{ VFS("/tmp"), "", "nfs-exposes " }, /* has the file of exports */
+	{ GLUSTER("Volume = v; Volpath = /a;"), SHARE("/no-gluster/a/b"), "nfs-locks " },
+	{ GLUSTER("Volume = w; Volpath = /a;"), SHARE("/no-gluster/a"), "" },
+	{ GLUSTER("Volume = \"v\";"),
+	  SHARE("/a") "\tvfs objects = glusterfs\n\tglusterfs:volume = v\n", "nfs-locks " },
+	{ "EXPORT { Path = /a; FSAL { Name = RGW; } }", "", "nfs-unchecked " },
+	{ "EXPORT { Path = /no-fs/a;", SHARE("/no-fs/a"), "nfs-unchecked nfs-locks " },
+	{ "%include \"more\"\n", SHARE("/no-fs/more"), "nfs-locks " },
+	{ "%include missing\n", "", "nfs-unchecked " },
+	{ "%include exports\n%include exports\n", "", "nfs-unchecked " },
+	{ "%url rados://pool/object\n", "", "nfs-unchecked " },
+	{ "\xEF\xBB\xBF" VFS("/no-fs/a"), "", "nfs-unchecked " },
+};
+
+static char directory[] = "/tmp/cotdb-nfs-XXXXXX";
+
+static void file_write(const char *name, const char *text)
+{
+	FILE *f = fopen(name, "w");
+
+	assert_non_null(f);
+	assert_true(fputs(text, f) >= 0);
+	assert_int_equal(fclose(f), 0);
+}
+
+/* Two servers have the same exports, which are reported once */
+static struct cib *cib_make(void)
+{
+#define PRIMITIVE(id, type, name, value)                                                           \
+	"<primitive id='" id "' class='ocf' provider='cotdb' type='" type                          \
+	"'><instance_attributes id='i" id "'><nvpair name='" name "' value='" value                \
+	"'/></instance_attributes></primitive>"
+	char *text =
+	    text_format("<cib><configuration><resources>" PRIMITIVE("a", "cotdbd", "recovery_lock",
+								    "/no-fs/.cotdb/lock")
+			    PRIMITIVE("b", "nfs", "exports", "%s/exports")
+				PRIMITIVE("c", "nfs", "exports",
+					  "%s/exports") "</resources></configuration></cib>",
+			directory, directory);
+	char error[CIB_TEXT_SIZE];
+	struct cib *cib = NULL;
+
+	assert_int_equal(cib_of_text(text, strlen(text), &cib, error, sizeof(error)), 0);
+	free(text);
+	return cib;
+}
+
+static void test_rows(void **state)
+{
+	struct cib *cib;
+
+	(void)state;
+	assert_non_null(mkdtemp(directory));
+	assert_int_equal(chdir(directory), 0);
+	cib = cib_make();
+	file_write("mounts", MOUNTS);
+	file_write("more", VFS("/no-fs/more"));
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		struct cib_findings f = { 0 };
+		struct smb_conf conf;
+		char found[256] = "";
+
+		file_write("exports", rows[i].exports);
+		assert_int_equal(smb_conf_parse(text_format("[global]\n%s", rows[i].share), &conf),
+				 0);
+		check_nfs(cib, &conf, "mounts", 60000, 1, &f);
+		for (size_t k = 0, len = 0; k < f.n && k < 8; k++)
+			len +=
+			    (size_t)sprintf(found + len, "%s ", cib_rule_row(f.list[k].rule)->name);
+		if (strcmp(found, rows[i].rules) != 0)
+			fail_msg("row %zu: '%s' instead of '%s'", i, found, rows[i].rules);
+		cib_findings_free(&f);
+		smb_conf_free(&conf);
+	}
+	cib_free(cib);
+	assert_int_equal(unlink("mounts") | unlink("more") | unlink("exports") | chdir("/") |
+			     rmdir(directory),
+			 0);
+}
+
+/* Whatever follows an export, that one is found as it stands */
+static void test_any_text(void **state)
+{
+	static const char *const words[] = { "EXPORT", "FSAL", "Path", "Name", "Volume", "{",
+					     "}",      "=",    ";",    "\"",   "'",	 "\\",
+					     "#",      "\n",   " ",    "/a",   "%dir" };
+	unsigned int seed = 1;
+
+	(void)state;
+	for (int round = 0; round < 20000; round++) {
+		char text[512] = VFS("/first"), *end = text + strlen(text), *exact;
+		struct nfs_exports e = { .n = 0 };
+
+		for (int n = rand_r(&seed) % 40; n > 0; n--)
+			end = stpcpy(
+			    end, words[(size_t)rand_r(&seed) % (sizeof(words) / sizeof(words[0]))]);
+		nfs_exports_parse(&e, "file", exact = text_copy(text));
+		assert_true(e.n >= 1);
+		assert_string_equal(e.list[0].path, "/first");
+		assert_string_equal(e.list[0].module, "VFS");
+		nfs_exports_free(&e);
+		free(exact);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = { cmocka_unit_test(test_rows),
+					    cmocka_unit_test(test_any_text) };
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
