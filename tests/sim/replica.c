@@ -193,12 +193,13 @@ uint32_t vreplica_held(const struct vengine *e)
 	return w.commit;
 }
 
+/* On half of the engines; all boot ids are odd */
 bool vreplica_fits(void *world, uint32_t db_id, size_t records_bytes)
 {
 	struct vengine *e = world;
 
 	(void)db_id, (void)records_bytes;
-	return e->boot_id % 2 == 0 && !sim_is_older(e->sim, e->boot_id);
+	return e->boot_id / 2 % 2 == 0 && !sim_is_older(e->sim, e->boot_id);
 }
 
 bool vreplica_passes(void *world, uint32_t db_id, struct slice records)
