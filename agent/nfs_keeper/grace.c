@@ -9,7 +9,6 @@
 #include "config.h"
 #include "nfs.h"
 
-#include <poll.h>
 #include <string.h>
 #include <syslog.h>
 #include <unistd.h>
@@ -23,8 +22,9 @@ enum {
 	RENEW_MS = 5000, /* far below the agent's GRACE_S */
 	RETRY_MS = 100,
 	REMIND_MS = 60000,
+	RETRIES_MS = 300000, /* for Pacemaker to try a server again that has not started */
 	FAILURES_MAX = 20,
-	JOIN_MS = 20000,
+	JOIN_MS = 1000, /* between two attempts */
 };
 
 static struct grace *grace_of(cpg_handle_t cpg)
@@ -45,7 +45,7 @@ static void hold_begin(struct grace *g, const char *cause)
 		g->since_ms = g->reminded_ms = now_ms;
 	}
 	g->is_holding = true;
-	g->renew_ms = now_ms;
+	g->event_ms = g->renew_ms = now_ms;
 	g->ask_ms = now_ms + RENEW_MS;
 	keeper_forget(&g->question);
 }
@@ -97,20 +97,30 @@ static void group_change(cpg_handle_t cpg, const struct cpg_name *group,
 	hold_begin(g, n_left > 0 ? "another server is gone" : "a server has started");
 }
 
-bool grace_join(struct grace *g)
+static void group_join(struct grace *g, uint64_t now_ms)
 {
 	cpg_model_v1_data_t model = { .model = CPG_MODEL_V1,
 				      .cpg_deliver_fn = message_deliver,
 				      .cpg_confchg_fn = group_change };
 	const struct cpg_name group = { .length = sizeof(GROUP) - 1, .value = GROUP };
-	const uint64_t deadline_ms = monotonic_ms() + JOIN_MS;
-	cs_error_t rc = cpg_model_initialize(&g->cpg, CPG_MODEL_V1, (cpg_model_data_t *)&model, g);
 
-	if (rc != CS_OK)
-		return false;
-	while ((rc = cpg_join(g->cpg, &group)) == CS_ERR_TRY_AGAIN && monotonic_ms() < deadline_ms)
-		(void)poll(NULL, 0, RETRY_MS);
-	return rc == CS_OK && cpg_fd_get(g->cpg, &g->fd) == CS_OK;
+	g->join_ms = now_ms + JOIN_MS;
+	if (cpg_model_initialize(&g->cpg, CPG_MODEL_V1, (cpg_model_data_t *)&model, g) == CS_OK &&
+	    (cpg_join(g->cpg, &group) != CS_OK || cpg_fd_get(g->cpg, &g->fd) != CS_OK))
+		(void)cpg_finalize(g->cpg);
+}
+
+void grace_join(struct grace *g)
+{
+	g->is_wanted = true;
+	hold_begin(g, "this server has started");
+}
+
+void grace_leave(struct grace *g)
+{
+	if (g->fd >= 0)
+		(void)cpg_finalize(g->cpg);
+	g->fd = -1;
 }
 
 /* False: it has to be repeated, as while corosync forms a ring */
@@ -122,7 +132,7 @@ static bool message_send(const struct grace *g, enum message type)
 	return cpg_mcast_joined(g->cpg, CPG_TYPE_AGREED, &iov, 1) != CS_ERR_TRY_AGAIN;
 }
 
-/* This node is about to be fenced. Until then its locks have to stay, because the others have not noticed yet. */
+/* Without corosync this node is about to be fenced, or is in maintenance. Either way the server keeps its locks. */
 static void group_poll(struct grace *g)
 {
 	const cs_error_t rc = cpg_dispatch(g->cpg, CS_DISPATCH_ALL);
@@ -132,8 +142,9 @@ static void group_poll(struct grace *g)
 		g->owes_in_grace = g->owes_in_grace && !message_send(g, IN_GRACE);
 		return;
 	}
-	g->fd = -1;
-	g->has_lost_corosync = true;
+	grace_leave(g);
+	g->owes_leaving |= g->is_leaving;
+	g->is_leaving = false;
 	hold_begin(g, "corosync is gone");
 }
 
@@ -170,7 +181,8 @@ static void renewal_step(struct grace *g, uint64_t now_ms)
 /* The last renewal gives the clients of a server that has just started a whole grace period */
 static void question_step(struct grace *g, uint64_t now_ms)
 {
-	const char *const argv[] = { g->agent, "settled", NULL };
+	const char *const argv[] = { g->agent, "settled",
+				     now_ms - g->event_ms < RETRIES_MS ? "all" : NULL, NULL };
 
 	if (g->question.has_ended) {
 		g->is_holding = g->question.status != 0;
@@ -180,19 +192,22 @@ static void question_step(struct grace *g, uint64_t now_ms)
 		if (!g->is_holding)
 			keeper_log(LOG_NOTICE, "Pacemaker has settled; the grace period runs out");
 	}
-	if (g->is_holding && g->question.pid == 0 && now_ms >= g->ask_ms && !g->has_lost_corosync)
+	if (g->is_holding && g->question.pid == 0 && now_ms >= g->ask_ms && g->fd >= 0)
 		keeper_spawn(&g->question, argv);
 	if (g->is_holding && now_ms - g->reminded_ms >= REMIND_MS) {
 		g->reminded_ms = now_ms;
-		keeper_log(LOG_WARNING,
-			   "new opens and locks have waited for %u s, until Pacemaker has fenced "
-			   "all lost nodes and is idle; see crm_mon",
-			   (unsigned int)((now_ms - g->since_ms) / 1000));
+		keeper_log(
+		    LOG_WARNING,
+		    "new opens and locks have waited for %u s, until Pacemaker has fenced all "
+		    "lost nodes and started the NFS servers; see crm_mon",
+		    (unsigned int)((now_ms - g->since_ms) / 1000));
 	}
 }
 
 int grace_step(struct grace *g)
 {
+	if (g->is_wanted && g->fd < 0 && monotonic_ms() >= g->join_ms)
+		group_join(g, monotonic_ms());
 	if (g->fd >= 0)
 		group_poll(g);
 	question_step(g, monotonic_ms());
@@ -208,10 +223,10 @@ bool grace_is_broken(const struct grace *g)
 
 void grace_announce_leaving(struct grace *g)
 {
-	g->owes_leaving = g->fd >= 0;
+	g->owes_leaving = g->is_wanted;
 }
 
 bool grace_is_everywhere(const struct grace *g)
 {
-	return g->fd < 0 || (g->is_leaving && g->n_awaited == 0);
+	return !g->is_wanted || (g->is_leaving && g->n_awaited == 0);
 }

@@ -155,9 +155,7 @@ static void server_start(void)
 {
 	char directory[PATH_MAX] = "";
 	const char *const bus[] = { "dbus-daemon", "--nofork", "--config-file=bus.conf", NULL };
-	const char *const server[] = { "ganesha.nfsd", "-F",	 "-f",
-				       "ganesha.conf", "-p",	 "ganesha.pid",
-				       "-L",	       "SYSLOG", NULL };
+	const char *const server[] = { keeper.grace.agent, "serve", NULL };
 
 	if (getcwd(directory, sizeof(directory)) == NULL)
 		abort();
@@ -183,13 +181,14 @@ static const char *server_fault(void)
 
 static const char *server_serve(void)
 {
+	bool is_serving = false;
+
 	while (!keeper.is_stopping && server_fault() == NULL) {
-		if (keeper.is_approved && keeper.grace.cpg == 0) {
-			if (!grace_join(&keeper.grace))
-				return "cannot join the other servers through corosync";
-			state_write("serving");
-		}
+		if (keeper.is_approved && !keeper.grace.is_wanted)
+			grace_join(&keeper.grace);
 		events_handle(-1);
+		if (!is_serving && (is_serving = keeper.grace.fd >= 0))
+			state_write("serving");
 	}
 	return server_fault();
 }
@@ -206,8 +205,7 @@ static void server_stop(void)
 		keeper_log(LOG_WARNING, "not all servers have confirmed their grace period; they "
 					"may grant this server's locks to others");
 	/* Its end is the others' signal if it has crashed, so that must not wait for the filesystem */
-	if (keeper.grace.fd >= 0)
-		(void)cpg_finalize(keeper.grace.cpg);
+	grace_leave(&keeper.grace);
 	if (!keeper.server.has_ended)
 		(void)kill(keeper.server.pid, SIGTERM);
 	if (!keeper.server.has_ended && !job_wait(&keeper.server, monotonic_ms() + EXIT_MS))

@@ -29,11 +29,12 @@ void keeper_forget(struct job *j);
 struct grace {
 	const char *bus, *agent; /* the server's D-Bus address; the path of ocf:cotdb:nfs */
 	cpg_handle_t cpg;
-	int fd; /* of corosync; -1: not in the group */
-	bool has_lost_corosync;
+	int fd;		/* of corosync; -1: not in the group */
+	bool is_wanted; /* it should be there */
+	uint64_t join_ms;
 
 	bool is_holding; /* the grace period is renewed until Pacemaker has settled */
-	uint64_t since_ms, reminded_ms, renew_ms, ask_ms;
+	uint64_t since_ms, event_ms, reminded_ms, renew_ms, ask_ms;
 	struct job renewal, question;
 	unsigned int failures; /* of renewals, in a row */
 
@@ -44,8 +45,10 @@ struct grace {
 	size_t n_members, n_awaited;
 };
 
-/* Joins the group of all servers, which makes them all begin a grace period. False: corosync refuses. */
-bool grace_join(struct grace *g);
+/* Joins the group of all servers, which makes them all begin a grace period. That is repeated until it succeeds, and
+ * whenever corosync has been away. */
+void grace_join(struct grace *g);
+void grace_leave(struct grace *g);
 /* Does what is due, without waiting. Returns within how many ms it has to be called again; -1: only for an event. */
 int grace_step(struct grace *g);
 /* Whether the server cannot be put into its grace period, so that it must not go on */

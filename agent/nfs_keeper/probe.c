@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * probe.c: sends EXCHANGE_ID (RFC 8881, 18.35), with which every client of NFS 4.1 begins (nfs.h). It uses no export, so
- * a filesystem that stalls does not fail it. No session follows, so the server makes no record of this client.
+ * probe.c: sends EXCHANGE_ID (RFC 8881, 18.35), with which every client of NFS 4.1 begins (nfs.h). It uses no export. No
+ * session follows, so the server makes no record of this client.
  */
 #include "config.h"
 #include "nfs.h"

@@ -2,16 +2,18 @@
 /*
  * nfs.c: compares the exports of ocf:cotdb:nfs with the shares, and with cotdb's own files (smbd.h).
  *
- * A directory may have several paths, through mounts or a module for GlusterFS. So each is reduced to its filesystem
+ * A directory may have several paths, through mounts or a module for CephFS. So each is reduced to its filesystem
  * and its path in that. A child process does all this, because the filesystem may hang.
  */
 #include "config.h"
 #include "smbd.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 #include "daemon/common/reclock_spec.h"
 #include "daemon/samba/share.h"
 #include "nfs_exports.h"
@@ -54,12 +56,13 @@ static char *place_tidy(char *place)
 	return place;
 }
 
-static char *place_in_volume(const char *volume, const char *path)
+/* All CephFS counts as one filesystem */
+static char *place_in_ceph(const char *directory, const char *path)
 {
-	return place_tidy(text_format("/gluster:%s/%s", volume + strspn(volume, "/"), path));
+	return place_tidy(text_format("/ceph/%s/%s", directory, path));
 }
 
-/* The source of a GlusterFS mount is HOST:VOLUME or HOST:/VOLUME, perhaps with a directory behind it */
+/* The source of the kernel's CephFS ends with the directory that is mounted. ceph-fuse does not show that. */
 static char *place_of(const struct mounts *mounts, const char *path)
 {
 	char real[PATH_MAX], *inner, *place;
@@ -69,8 +72,8 @@ static char *place_of(const struct mounts *mounts, const char *path)
 		mounts_resolve(mounts, path, real);
 	m = mounts_find(mounts, real);
 	inner = text_format("%s/%s", m->root, real + strlen(m->directory));
-	if (strcmp(m->type, "fuse.glusterfs") == 0 && strchr(m->source, ':') != NULL)
-		place = place_in_volume(strrchr(m->source, ':') + 1, inner);
+	if (strcmp(m->type, "ceph") == 0 || strncmp(m->type, "fuse.ceph", strlen("fuse.ceph")) == 0)
+		place = place_in_ceph(strchrnul(m->source, '/'), inner);
 	else
 		place = place_tidy(text_format("/%llu/%s", (unsigned long long)m->dev, inner));
 	free(inner);
@@ -80,12 +83,18 @@ static char *place_of(const struct mounts *mounts, const char *path)
 /* NULL: it is not known */
 static char *export_place(const struct mounts *mounts, const struct nfs_export *x)
 {
-	if (x->module != NULL && strcasecmp(x->module, "GLUSTER") == 0 && x->volume != NULL)
-		return place_in_volume(x->volume, x->volume_path != NULL ? x->volume_path : "/");
+	if (x->module != NULL && strcasecmp(x->module, "CEPH") == 0 && x->path != NULL)
+		return place_in_ceph("", x->path);
 	if (x->module != NULL && strcasecmp(x->module, "VFS") != 0 &&
 	    strcasecmp(x->module, "XFS") != 0)
 		return NULL;
-	return x->path != NULL && x->path[0] == '/' ? place_of(mounts, x->path) : NULL;
+	if (x->path == NULL || x->path[0] != '/')
+		return NULL;
+	/* A server that runs does not notice this, but none starts any more */
+	if (access(x->path, F_OK) != 0 && errno == ENOENT &&
+	    access(mounts_find(mounts, x->path)->directory, F_OK) == 0)
+		report(CIB_RULE_NFS_UNCHECKED, "%.160s does not exist", x->path);
+	return place_of(mounts, x->path);
 }
 
 /* NULL: it is not known, which the rule share-unchecked reports */
@@ -93,12 +102,11 @@ static char *share_place(const struct mounts *mounts, const struct smb_conf *con
 {
 	char path[PATH_MAX];
 
-	if (share_path(conf, section, path) != SHARE_VFS_GLUSTERFS)
+	if (share_path(conf, section, path) != SHARE_VFS_CEPH)
 		return path[0] == '/' ? place_of(mounts, path) : NULL;
 	(void)smb_text_expand(smb_conf_text(conf, section, "path", "/"),
 			      conf->sections[section].name, path);
-	return place_in_volume(
-	    smb_conf_text(conf, section, "glusterfs:volume", conf->sections[section].name), path);
+	return place_in_ceph("", path);
 }
 
 /* ---- the rules ---- */

@@ -14,9 +14,8 @@
 #include "lib/fd.h"
 #include "tools/common/text_list.h"
 
-#define BLANKS	  " \t\r\n\f"
-#define SIGNS	  "{}=;,"
-#define FILES_MAX 1000U /* also ends a file that includes itself */
+#define BLANKS " \t\r\n\f"
+#define SIGNS  "{}=;,"
 
 struct token {
 	const char *p;
@@ -82,17 +81,6 @@ static void export_add(struct nfs_exports *e)
 	e->list[e->n++] = (struct nfs_export){ .path = NULL };
 }
 
-/* A relative name starts at the directory of the including file */
-static void file_include(struct nfs_exports *e, const char *file, struct token name)
-{
-	const char *slash = name.p[0] != '/' ? strrchr(file, '/') : NULL;
-	char *path = text_format("%.*s%.*s", slash != NULL ? (int)(slash - file + 1) : 0, file,
-				 (int)name.len, name.p);
-
-	nfs_exports_read(e, path);
-	free(path);
-}
-
 void nfs_exports_parse(struct nfs_exports *e, const char *file, const char *text)
 {
 	bool is_in_export = false, is_in_module = false;
@@ -109,20 +97,14 @@ void nfs_exports_parse(struct nfs_exports *e, const char *file, const char *text
 				is_in_module = token_is(name, "FSAL");
 		} else if (t.sign == '}') {
 			depth -= depth > 0;
-		} else if (depth == 0 && token_is(t, "%include")) {
-			file_include(e, file, token_next(&text));
 		} else if (depth == 0 && t.p[0] == '%') {
-			problem_set(e, file, "%dir and %url are not followed");
+			problem_set(e, file,
+				    "the servers do not start with %include, %dir or %url");
 		} else if (t.sign == '=' && x != NULL && depth == 1 && token_is(name, "Path")) {
 			value_set(&x->path, token_next(&text));
-		} else if (t.sign == '=' && x != NULL && depth == 2 && is_in_module) {
-			char **field = token_is(name, "Name")	   ? &x->module
-				       : token_is(name, "Volume")  ? &x->volume
-				       : token_is(name, "Volpath") ? &x->volume_path
-								   : NULL;
-
-			if (field != NULL)
-				value_set(field, token_next(&text));
+		} else if (t.sign == '=' && x != NULL && depth == 2 && is_in_module &&
+			   token_is(name, "Name")) {
+			value_set(&x->module, token_next(&text));
 		}
 	}
 	if (depth > 0)
@@ -133,13 +115,8 @@ void nfs_exports_read(struct nfs_exports *e, const char *file)
 {
 	char *text = NULL;
 	size_t len = 0;
-	int fd;
+	const int fd = open(file, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 
-	if (++e->files > FILES_MAX) {
-		problem_set(e, file, "too many files are included");
-		return;
-	}
-	fd = open(file, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	if (fd < 0 || (text = fd_text(fd, &len)) == NULL)
 		problem_set(e, file, strerror(errno));
 	if (fd >= 0)
@@ -156,8 +133,6 @@ void nfs_exports_free(struct nfs_exports *e)
 	for (struct nfs_export *x = e->list; x != NULL && x < e->list + e->n; x++) {
 		free(x->path);
 		free(x->module);
-		free(x->volume);
-		free(x->volume_path);
 	}
 	free(e->list);
 	free(e->problem);

@@ -5,19 +5,18 @@
 
 #include <stddef.h>
 
-/* NULL: not set. The last three are from its FSAL block. */
+/* NULL: not set. module: the name in its FSAL block */
 struct nfs_export {
-	char *path, *module, *volume, *volume_path;
+	char *path, *module;
 };
 
 struct nfs_exports {
 	struct nfs_export *list;
 	size_t n;
 	char *problem; /* the first reason why the list is incomplete, or NULL */
-	unsigned int files;
 };
 
-/* Adds the exports of that file and of those that it includes. *e begins as { 0 }, and is the caller's to free. */
+/* Adds the exports of that file. *e begins as { 0 }, and is the caller's to free. */
 void nfs_exports_read(struct nfs_exports *e, const char *file);
 /* The same for a file's text */
 void nfs_exports_parse(struct nfs_exports *e, const char *file, const char *text);

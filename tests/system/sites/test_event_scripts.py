@@ -14,7 +14,7 @@ RECORDER = """#!/bin/sh
 echo "$*" >>/var/log/events
 { pwd; readlink /proc/$$/fd/0; env | grep -E '^(CTDB|OCF|HA|PCMK)_' | sort; } >/var/log/environment
 [ "$1" != monitor ] || [ ! -e /run/fail ] || { echo "the disk is on fire"; exit 1; }
-[ "$1" != releaseip ] || [ ! -e /run/hang ] || sleep 1000
+[ ! -e "/run/hang-$1" ] || sleep 1000
 """
 FILES = {
     "public_addresses": "".join(f"{address}/24 eth0\n" for address in ADDRESSES),
@@ -47,7 +47,8 @@ class Site(Old):
     def routed(self, k):
         """The addresses that have their rule and their route there"""
         rules = re.findall(r"^100:\s+from (\S+) lookup (\S+)", self.sh(k, "ip rule"), re.M)
-        return {address for address, table in rules if "10.77.0.0/24" in self.run(k, f"ip route show table {table}").stdout}
+        return {address for address, table in rules
+                if "10.77.0.0/24" in self.run(k, f"ip route show table {table}").stdout}
 
     def wait_routes(self, what, count=2):
         def follow():
@@ -108,13 +109,23 @@ def check_health(c):
     c.settle()
     assert list(places(c).values()) == [c.name(2)] * 2, "no move would help"
     c.sh(1, "rm /run/fail")
-    c.sh(2, "touch /run/hang")
+    c.sh(2, "touch /run/hang-releaseip")
     c.wait("they go to the node that has recovered, past a script that hangs",
            lambda: list(places(c).values()) == [c.name(1)] * 2, 60, 0.5)
-    c.sh(2, "rm /run/fail /run/hang; ! pgrep -xf 'sleep 1000'")
+    c.sh(2, "rm /run/fail /run/hang-releaseip; ! pgrep -xf 'sleep 1000'")
     c.wait_routes("after the recovery")
     c.wait("the notifications are ctdbd's", lambda: notified(c, 1) == [
         "init", "setup", "startup", "healthy", "unhealthy", "healthy"], 10, 0.5)
+
+
+def check_cancelled_monitor(c):
+    """Only a cancellation can end the script while ctdbd's limit is off"""
+    c.sh(1, "sed -i 's/^8 /100 /' /run/resource-agents/cotdb-events/started; touch /run/hang-monitor")
+    pid = c.wait("the monitor hangs", lambda: c.run(1, "pgrep -xf 'sleep 1000'").stdout.strip(), 10, 0.2)
+    c.sh(1, f"rm /run/hang-monitor; crm_resource --move -r p_ip1 --node {c.name(2)}")
+    c.wait("an address leaves past it", lambda: places(c).get(ADDRESSES[0]) == c.name(2), 20, 0.5)
+    c.sh(1, f"! kill -0 {pid} && crm_resource --clear -r p_ip1")
+    c.wait_routes("after that")
 
 
 def check_new_address(c):
@@ -137,6 +148,7 @@ def test_migration():
         c.wait_routes("under Pacemaker")
         assert all(c.log_in(f"//{address}/{smbd.SHARE}", smbd.USER, smbd.PASSWORD) for address in ADDRESSES)
         check_health(c)
+        check_cancelled_monitor(c)
         check_new_address(c)
         c.stop_resource("c_cotdb", wait=True)
         for k, (events, environment) in zip(c.nodes(), before):

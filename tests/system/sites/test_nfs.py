@@ -1,18 +1,24 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """ocf:cotdb:nfs with Debian's NFS-Ganesha, in a cluster that is made as doc/nfs.md says"""
+import itertools
 import json
 
 import pytest
 
 import nfs_cluster
 import setting_up
-from nfs_cluster import EXPORTS, FIRST, SECOND, Clients, holder, move, wait_served
+from harness import build
+from nfs_cluster import EXPORTS, FIRST, SECOND, holder, move, wait_served
+from nfs_locks import Clients, node_loss, planned_work
 
-FENCING_S = 70      # longer than the grace period and the interval at which Ganesha ends it
+AGENT = "/usr/lib/ocf/resource.d/cotdb/nfs"
+RECORDS = f"/clusterfs/.cotdb/nfs-{FIRST}"
+ABSENT = "10.77.0.99-(6:absent)"    # as Ganesha names a client's record
 
 
 @pytest.fixture
 def disk(tmp_path):
+    build.packages("nfs")
     with nfs_cluster.disk(tmp_path) as place:
         yield place
 
@@ -28,34 +34,6 @@ def findings(c):
             if one["severity"] != "info"}
 
 
-def planned_work(c, clients):
-    """Each lock's holder and its rival are on different nodes"""
-    clients.expect_smb_refused()
-    spare = 6 - holder(c, "p_ip1") - holder(c, "p_ip2")
-    move(c, "p_ip1", spare)
-    assert holder(c, "p_ip1_nfs") == spare
-    clients.expect_kept("after a move")
-    c.sh(1, "cotdb rolling-restart --yes", 600)
-    wait_served(c)
-    clients.expect_kept("after a rolling restart")
-    assert (c.failures(1), c.fencings()) == ([], [])
-
-
-def node_loss(c, clients, lose):
-    """It hits node1, which has GlusterFS's first brick"""
-    for resource, k in ("p_ip2", 2), ("p_ip1", 1):
-        if holder(c, resource) != k:
-            move(c, resource, k)
-    clients.expect_kept("before the loss")
-    c.set_property("stonith-timeout", f"{2 * FENCING_S}s")
-    c.sandbox("fencing", FENCING_S)
-    lose()
-    c.wait("node1 is fenced", c.fencings, 2 * FENCING_S, 1)
-    c.wait("another node has its address", lambda: holder(c, "p_ip1_nfs", 2) > 1, 60, 1)
-    clients.expect_kept("after the loss")
-    clients.finish(at=2)
-
-
 @pytest.mark.long
 @pytest.mark.seconds(2400)
 def test_locks_on_one_directory(disk, cluster):
@@ -67,24 +45,28 @@ def test_locks_on_one_directory(disk, cluster):
         c.wait("the other server begins its grace period", lambda: is_in_grace(c, 2, SECOND), 2, 0.2)
         c.kill(1)
 
-    c = nfs_cluster.begin(cluster, 3, "--fs", disk)
+    c = cluster(3, *setting_up.OPTIONS, "--fs", disk)
+    nfs_cluster.serve(c)
     clients = Clients(c)
     planned_work(c, clients)
-    node_loss(c, clients, lose)
+    node_loss(c, clients, lose, 70)     # longer than the grace period and the interval at which Ganesha ends it
 
 
 @pytest.mark.long
-@pytest.mark.seconds(2400)
-def test_locks_on_glusterfs(cluster):
-    c = nfs_cluster.begin(cluster, 3, "--filesystem", "glusterfs")
+@pytest.mark.seconds(3000)
+def test_locks_on_cephfs(cluster):
+    """Ganesha asks the MDS to keep its session for 300 s, so the fencing takes longer than that"""
+    build.packages("nfs")
+    c = cluster(3, *setting_up.OPTIONS, "--filesystem", "cephfs")
+    nfs_cluster.serve(c, is_ceph=True)
     clients = Clients(c)
     planned_work(c, clients)
-    node_loss(c, clients, lambda: c.kill(1))
+    node_loss(c, clients, lambda: c.kill(1), 330)
 
 
 def check_findings(c):
     c.sh(1, "net conf delparm projects oplocks && net conf setparm projects 'posix locking' no")
-    setting_up.write(c, nfs_cluster.exports_of_page().replace("/clusterfs/projects", "/clusterfs") + "%dir /x\n", EXPORTS)
+    setting_up.write(c, nfs_cluster.exports_of_page().replace("/projects;", ";", 1) + "%dir /x\n", EXPORTS)
     found = findings(c)
     assert set(found) == {"nfs-locks", "nfs-exposes", "nfs-unchecked"}
     assert "[projects] overlaps the export /clusterfs, and lacks 'oplocks = no' and 'posix" in found["nfs-locks"]
@@ -98,18 +80,45 @@ def check_failures(c):
     k, other = holder(c, "p_ip1"), holder(c, "p_ip2")
     c.wait("the grace period ends", lambda: not is_in_grace(c, other, SECOND), 70, 2)
     setting_up.write(c, nfs_cluster.exports_of_page().replace("/clusterfs/projects", "/clusterfs/typo"), EXPORTS)
+    assert "/clusterfs/typo does not exist" in findings(c)["nfs-unchecked"]
+    c.sh(k, f"mkdir '{RECORDS}/v4recov/{ABSENT}'")
     c.sh(k, "kill -KILL $(cat /run/cotdb-nfs/10-77-0-201/ganesha.pid)")
     c.wait("the other server begins its grace period", lambda: is_in_grace(c, other, SECOND), 2, 0.1)
     c.wait("its start fails", lambda: any("cannot serve export 1" in one["exitreason"] for one in c.failures(1)), 40, 1)
     c.settle()
+    assert [c.run(k, f"{AGENT} settled {which}").returncode for which in ("", "all")] == [0, 1]
+    c.clean_up(wait=True)
     assert (holder(c, "p_ip1"), holder(c, "p_ip1_nfs"), c.run(k, "pidof ganesha.nfsd").stdout) == (k, 0, "")
+    setting_up.write(c, nfs_cluster.exports_of_page().replace("VFS", "GLUSTER"), EXPORTS)
+    c.clean_up(wait=True)
+    assert any("GLUSTER is not supported" in one["exitreason"] for one in c.failures(1))
     setting_up.write(c, nfs_cluster.exports_of_page(), EXPORTS)
     c.clean_up(wait=True)
     wait_served(c)
+    assert ABSENT in c.sh(k, f"ls {RECORDS}/v4old"), "a client that has been away for all these starts may reclaim"
     probe = f"/usr/libexec/cotdb/cotdb-nfs-keeper probe {FIRST} 1"
     assert c.run(k, probe).returncode == 0
     hung = c.run(k, f"pid=$(cat /run/cotdb-nfs/10-77-0-201/ganesha.pid); kill -STOP $pid; {probe}; kill -CONT $pid")
     assert "timed out" in hung.stdout
+
+
+def check_corosync_restart(c):
+    """As for an upgrade of corosync in maintenance-mode. The server goes on, and joins the others again."""
+    def members():
+        group = c.sh(1, "corosync-cpgtool -e").partition("cotdb-nfs\n")[2].splitlines()
+        return len(list(itertools.takewhile(lambda line: line[:1].isspace(), group)))
+
+    assert members() == 2
+    c.set_property("maintenance-mode", "true", wait=True)
+    c.sh(2, "systemctl stop corosync", 120)
+    c.wait("its keeper has left", lambda: members() == 1, 20, 0.5)
+    c.sh(2, "systemctl start pacemaker", 120)
+    c.wait("and is back", lambda: members() == 2, 20, 0.5)
+    c.sandbox("wait", "--no-daemon", timeout=200)
+    c.set_property("maintenance-mode", "false", wait=True)
+    c.wait_active()
+    c.clean_up(wait=True)
+    wait_served(c)
 
 
 def check_addresses(c):
@@ -127,7 +136,9 @@ def check_addresses(c):
 @pytest.mark.long
 @pytest.mark.seconds(900)
 def test_with_pcs(disk, cluster):
-    c = nfs_cluster.begin(cluster, 2, "--fs", disk, has_pcs=True)
+    c = cluster(2, *setting_up.OPTIONS, "--fs", disk)
+    nfs_cluster.serve(c, has_pcs=True)
     check_findings(c)
     check_failures(c)
+    check_corosync_restart(c)
     check_addresses(c)

@@ -17,11 +17,12 @@
 	"1 0 8:1 / / rw - ext4 /dev/sda1 rw\n"                                                     \
 	"2 1 253:0 / /no-fs rw - gfs2 /dev/mapper/files rw\n"                                      \
 	"3 1 253:0 /a/b /no-bound rw - gfs2 /dev/mapper/files rw\n"                                \
-	"4 1 0:50 / /no-gluster rw - fuse.glusterfs localhost:/v rw\n"
-#define VFS(path)	"EXPORT { Export_Id = 1; Path = " path "; FSAL { Name = VFS; } }\n"
-#define GLUSTER(values) "EXPORT { Path = /x; FSAL { Name = GLUSTER; " values " } }\n"
-#define SHARE(path)	"[s]\n\tpath = " path "\n"
-#define BOTH		"\toplocks = No\n"
+	"4 1 0:50 / /no-fuse rw - fuse.ceph-fuse ceph-fuse rw\n"                                   \
+	"5 1 0:51 / /no-kernel rw - ceph 192.0.2.1:6789:/a rw\n"
+#define VFS(path)   "EXPORT { Export_Id = 1; Path = " path "; FSAL { Name = VFS; } }\n"
+#define CEPH(path)  "EXPORT { Path = " path "; FSAL { Name = CEPH; } }\n"
+#define SHARE(path) "[s]\n\tpath = " path "\n"
+#define BOTH	    "\toplocks = No\n"
 
 static const struct {
 	const char *exports, *share, *rules;
@@ -42,15 +43,14 @@ static const struct {
 	{ VFS("/no-fs"), SHARE("/no-fs/a") BOTH, "nfs-exposes " },
 	{ VFS("/no-fs/.cotdb"), "", "nfs-exposes " },
 	{ VFS("/tmp"), "", "nfs-exposes " }, /* has the file of exports */
-	{ GLUSTER("Volume = v; Volpath = /a;"), SHARE("/no-gluster/a/b"), "nfs-locks " },
-	{ GLUSTER("Volume = w; Volpath = /a;"), SHARE("/no-gluster/a"), "" },
-	{ GLUSTER("Volume = \"v\";"),
-	  SHARE("/a") "\tvfs objects = glusterfs\n\tglusterfs:volume = v\n", "nfs-locks " },
+	{ CEPH("/a"), SHARE("/no-fuse/a/b"), "nfs-locks " },
+	{ CEPH("/a/b"), SHARE("/no-kernel/b"), "nfs-locks " },
+	{ CEPH("/b"), SHARE("/no-kernel/b"), "" },
+	{ CEPH("/"), SHARE("/a") "\tvfs objects = ceph\n", "nfs-locks " },
 	{ "EXPORT { Path = /a; FSAL { Name = RGW; } }", "", "nfs-unchecked " },
 	{ "EXPORT { Path = /no-fs/a;", SHARE("/no-fs/a"), "nfs-unchecked nfs-locks " },
-	{ "%include \"more\"\n", SHARE("/no-fs/more"), "nfs-locks " },
-	{ "%include missing\n", "", "nfs-unchecked " },
-	{ "%include exports\n%include exports\n", "", "nfs-unchecked " },
+	{ "%include \"more\"\n", "", "nfs-unchecked " },
+	{ VFS("/no-such-directory"), "", "nfs-unchecked " },
 	{ "%url rados://pool/object\n", "", "nfs-unchecked " },
 	{ "\xEF\xBB\xBF" VFS("/no-fs/a"), "", "nfs-unchecked " },
 };
@@ -97,7 +97,6 @@ static void test_rows(void **state)
 	assert_int_equal(chdir(directory), 0);
 	cib = cib_make();
 	file_write("mounts", MOUNTS);
-	file_write("more", VFS("/no-fs/more"));
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		struct cib_findings f = { 0 };
 		struct smb_conf conf;
@@ -116,17 +115,15 @@ static void test_rows(void **state)
 		smb_conf_free(&conf);
 	}
 	cib_free(cib);
-	assert_int_equal(unlink("mounts") | unlink("more") | unlink("exports") | chdir("/") |
-			     rmdir(directory),
-			 0);
+	assert_int_equal(unlink("mounts") | unlink("exports") | chdir("/") | rmdir(directory), 0);
 }
 
 /* Whatever follows an export, that one is found as it stands */
 static void test_any_text(void **state)
 {
-	static const char *const words[] = { "EXPORT", "FSAL", "Path", "Name", "Volume", "{",
-					     "}",      "=",    ";",    "\"",   "'",	 "\\",
-					     "#",      "\n",   " ",    "/a",   "%dir" };
+	static const char *const words[] = { "EXPORT", "FSAL", "Path", "Name", "{",  "}",
+					     "=",      ";",    "\"",   "'",    "\\", "#",
+					     "\n",     " ",    "/a",   "%dir" };
 	unsigned int seed = 1;
 
 	(void)state;
