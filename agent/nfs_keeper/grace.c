@@ -9,6 +9,7 @@
 #include "config.h"
 #include "nfs.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <syslog.h>
 #include <unistd.h>
@@ -181,9 +182,11 @@ static void renewal_step(struct grace *g, uint64_t now_ms)
 /* The last renewal gives the clients of a server that has just started a whole grace period */
 static void question_step(struct grace *g, uint64_t now_ms)
 {
+	char members[24];
 	const char *const argv[] = { g->agent, "settled",
-				     now_ms - g->event_ms < RETRIES_MS ? "all" : NULL, NULL };
+				     now_ms - g->event_ms < RETRIES_MS ? members : NULL, NULL };
 
+	(void)snprintf(members, sizeof(members), "%zu", g->n_members);
 	if (g->question.has_ended) {
 		g->is_holding = g->question.status != 0;
 		g->renew_ms = now_ms;

@@ -161,7 +161,8 @@ static int search_run(const void *search)
 		places[i] = export_place(&mounts, &e.list[i]);
 		if (places[i] == NULL)
 			report(CIB_RULE_NFS_UNCHECKED,
-			       "the directory of the export %.100s is not known",
+			       "the export %.100s needs an absolute path, and the FSAL VFS, XFS or "
+			       "CEPH; with GLUSTER, locks do not hold between servers",
 			       name_of(&e.list[i]));
 		else if (path_is_below(own[0], places[i]) || path_is_below(own[1], places[i]))
 			report(CIB_RULE_NFS_EXPOSES, "the export %.100s contains %.100s",

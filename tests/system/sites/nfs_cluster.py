@@ -64,5 +64,6 @@ def wait_served(c, at=1, seconds=60):
 
 
 def move(c, resource, to, at=1):
-    c.sh(at, f"crm_resource --move -r {resource} --node {c.name(to)} && crm_resource --wait && "
-             f"crm_resource --clear -r {resource}", 300)
+    if holder(c, resource, at) != to:
+        c.sh(at, f"crm_resource --move -r {resource} --node {c.name(to)} && crm_resource --wait && "
+                 f"crm_resource --clear -r {resource}", 300)

@@ -94,9 +94,8 @@ def planned_work(c, clients):
 
 def node_loss(c, clients, lose, fencing_s):
     """lose() hits node1"""
-    for resource, k in ("p_ip2", 2), ("p_ip1", 1):
-        if holder(c, resource) != k:
-            move(c, resource, k)
+    move(c, "p_ip2", 2)
+    move(c, "p_ip1", 1)
     clients.expect_kept("before the loss")
     c.set_property("stonith-timeout", f"{2 * fencing_s}s")
     c.sandbox("fencing", fencing_s)
