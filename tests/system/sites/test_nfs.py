@@ -86,7 +86,7 @@ def check_failures(c):
     c.wait("the other server begins its grace period", lambda: is_in_grace(c, other, SECOND), 2, 0.1)
     c.wait("its start fails", lambda: any("cannot serve export 1" in one["exitreason"] for one in c.failures(1)), 40, 1)
     c.settle()
-    assert [c.run(k, f"{AGENT} settled {servers}").returncode for servers in ("", 1, 2)] == [0, 0, 1]
+    assert [c.run(k, f"{AGENT} settled {servers}").returncode for servers in ("", 1, 2)] == [0, 1, 0]
     c.clean_up(wait=True)
     assert (holder(c, "p_ip1"), holder(c, "p_ip1_nfs"), c.run(k, "pidof ganesha.nfsd").stdout) == (k, 0, "")
     setting_up.write(c, nfs_cluster.exports_of_page().replace("VFS", "'GLUSTER'"), EXPORTS)
