@@ -11,11 +11,13 @@
  *     each node that is active later;
  *   - what a client found missing when it was told of a failure is in none of these, ever;
  *   - what could be read on any node is in the file of each engine that outlives that generation;
+ *   - no member holds a commit that has a conflict, or that its client was refused;
  *   - in the end all files are equal;
  *   - who has the lock does not find the sequence number that it has asked for with the commit of
  *     another client, which it would take for its own.
  * So this is I9 too. What was told is forgotten only as doc/limits.md says: when an admin accepts a loss (floors.c),
- * for some disks that are put back (disk.c), and beside an older release, which may begin without any node that has it.
+ * for some disks that are lost or put back (disk.c), and beside an older release, which may begin without any node that
+ * has it.
  * Nor does it count from when a fenced engine goes on without a witness (floors.c, admin.c) until all nodes have met.
  */
 #include <stdlib.h>
