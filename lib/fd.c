@@ -28,12 +28,14 @@ ssize_t fd_read(int fd, void *p, size_t len)
 	return (ssize_t)done;
 }
 
-int fd_write(int fd, const void *p, size_t len)
+/* at NULL: at the descriptor's position */
+static int bytes_write(int fd, const uint64_t *at, const char *p, size_t len)
 {
 	size_t done = 0;
 
 	while (done < len) {
-		ssize_t n = write(fd, (const char *)p + done, len - done);
+		ssize_t n = at != NULL ? pwrite(fd, p + done, len - done, (off_t)(*at + done))
+				       : write(fd, p + done, len - done);
 
 		if (n == 0)
 			return -EIO;
@@ -44,20 +46,14 @@ int fd_write(int fd, const void *p, size_t len)
 	return 0;
 }
 
+int fd_write(int fd, const void *p, size_t len)
+{
+	return bytes_write(fd, NULL, p, len);
+}
+
 int fd_write_at(int fd, uint64_t at, const void *p, size_t len)
 {
-	size_t done = 0;
-
-	while (done < len) {
-		ssize_t n = pwrite(fd, (const char *)p + done, len - done, (off_t)(at + done));
-
-		if (n == 0)
-			return -EIO;
-		if (n < 0 && errno != EINTR)
-			return -errno;
-		done += n > 0 ? (size_t)n : 0;
-	}
-	return 0;
+	return bytes_write(fd, &at, p, len);
 }
 
 int fd_wait(int fd, short events, uint64_t deadline_ms)

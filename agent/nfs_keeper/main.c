@@ -24,8 +24,6 @@
 #include <unistd.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
-#include "lib/fd.h"
 #include "lib/monotonic.h"
 
 enum {
