@@ -174,8 +174,7 @@ void cluster_properties_check(struct setup *s)
 		setup_refuse(s, "Pacemaker would not start anything; end its maintenance-mode");
 	if (!cib_is_true(cib_property(s->cib, "symmetric-cluster"), true))
 		setup_refuse(s,
-			     "with symmetric-cluster=false, configure cotdb by hand (install.md, "
-			     "\"First configuration\")");
+			     "with symmetric-cluster=false, configure cotdb by hand (by-hand.md)");
 }
 
 /* The registry can be read only through this node's cotdb */

@@ -17,8 +17,8 @@
 #include "tools/smb_conf/obstacles.h"
 
 #define CTDB_DATABASES "/var/lib/ctdb/persistent/*.tdb.[0-9]*"
-#define TAKE	       "; run setup there with --take-over, or see \"An existing server\" in install.md"
-#define SEE	       "; see \"An existing server\" in install.md"
+#define TAKE	       "; run setup there with --take-over, or see takeover.md"
+#define SEE	       "; see takeover.md"
 #define PASSDB	       "passdb.tdb"
 
 /* The databases that say who the users are, and what they may do */

@@ -18,7 +18,7 @@
 
 #define IDMAP_BACKEND "idmap config * : backend"
 #define TDBSAM	      "tdbsam"
-#define BY_HAND	      "; see \"A domain member, or users in LDAP\" in install.md"
+#define BY_HAND	      "; see \"A domain member, or users in LDAP\" in takeover.md"
 
 bool takeover_leaves_out(const char *name)
 {
