@@ -19,4 +19,5 @@ doc/ocf_cotdb_smbd.7: doc/ocf_cotdb_smbd.7.in $(manual_awk) agent/keeper/reason.
 # whole configurations, to load at once
 exampledir = $(docdir)/examples
 dist_example_DATA = doc/examples/cotdb.crm doc/examples/cotdb.pcs doc/examples/events.crm doc/examples/events.pcs \
-	doc/examples/nfs.crm doc/examples/nfs.pcs doc/examples/witness.crm doc/examples/witness.pcs
+	doc/examples/mount.crm doc/examples/mount.pcs doc/examples/nfs.crm doc/examples/nfs.pcs \
+	doc/examples/witness.crm doc/examples/witness.pcs

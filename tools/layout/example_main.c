@@ -26,8 +26,8 @@ static const struct {
   "# p_fs has to outlast a stall of all nodes, and to retry a mount that came too early. filesystems.md\n"
   "# explains that, and has what GlusterFS and CephFS need besides: with their defaults they lose writes.\n"
   "# A filesystem that is mounted without Pacemaker (fstab, systemd) has to be there before Pacemaker starts:\n"
-  "# leave out this paragraph, take c_fs out of o_stack and its set out of l_stack, and let\n"
-  "# `systemctl edit pacemaker` add RequiresMountsFor=/clusterfs to its section [Unit].\n"
+  "# leave out this paragraph, and let `systemctl edit pacemaker` add RequiresMountsFor=/clusterfs to its\n"
+  "# section [Unit].\n"
   "# CHANGE: device, directory, fstype\n" },
 	{ LAYOUT_COTDB,
   "# The databases. recovery_lock is an empty file on the cluster filesystem; cotdb makes it, and the\n"
@@ -35,7 +35,8 @@ static const struct {
 	{ LAYOUT_SMBD,
   "# Samba. To run winbindd, too, give it the parameter winbindd=true.\n" },
 	{ "o_stack",
-  "# smbd needs cotdb on its node, and cotdb needs the filesystem\n" },
+  "# smbd needs cotdb on its node, and cotdb needs the filesystem. If Pacemaker does not mount that, take c_fs\n"
+  "# out of o_stack, and its set out of l_stack.\n" },
 	{ "p_ip1",
   "# Addresses for clients. resource-stickiness keeps one where it is when a node comes back: each move ends its\n"
   "# connections. `cotdb addresses add` configures further ones.\n"
@@ -60,6 +61,12 @@ static const struct {
 	/* clang-format on */
 };
 
+static void mount_add(struct layout_plan *plan, const struct layout_spec *spec)
+{
+	layout_properties(plan, spec);
+	layout_filesystems(plan, spec);
+}
+
 static void nfs_add(struct layout_plan *plan, const struct layout_spec *spec)
 {
 	layout_nfs(plan, spec, "/clusterfs/.cotdb/exports.conf");
@@ -74,15 +81,18 @@ static void events_add(struct layout_plan *plan, const struct layout_spec *spec)
 
 static const struct example {
 	const char *name, *purpose;
-	const char *see; /* NULL for the example that the others add to */
+	const char *see; /* NULL for an example that is no addition to another */
 	void (*add)(struct layout_plan *plan, const struct layout_spec *spec);
+	const char *next; /* the command to run after loading it */
 } examples[] = {
-	{ "cotdb", "a file server on all nodes of a cluster", NULL, layout_cluster },
+	{ "cotdb", "a file server on all nodes of a cluster", NULL, layout_cluster, "cotdb check" },
+	{ "mount", "the mount that `cotdb setup` needs", NULL, mount_add, "crm_resource --wait" },
 	{ "witness",
 	  "clients of Samba's witness service move to another node before their address leaves",
-	  "configure.md says what smb.conf needs", layout_witness },
-	{ "nfs", "NFS 4.1 on the service addresses", "nfs.md says what comes first", nfs_add },
-	{ "events", "CTDB's event scripts", "see ocf_cotdb_events(7)", events_add },
+	  "configure.md says what smb.conf needs", layout_witness, "cotdb check" },
+	{ "nfs", "NFS 4.1 on the service addresses", "nfs.md says what comes first", nfs_add,
+	  "cotdb check" },
+	{ "events", "CTDB's event scripts", "see ocf_cotdb_events(7)", events_add, "cotdb check" },
 };
 
 static void head(const struct example *e, enum layout_tool tool)
@@ -100,7 +110,7 @@ static void head(const struct example *e, enum layout_tool tool)
 		puts(" Change what is marked with CHANGE, then:");
 	printf(is_crm ? "#\n#     crm configure load update %s.crm\n" : "#\n#     sh %s.pcs\n",
 	       name);
-	puts("#     cotdb check\n#");
+	printf("#     %s\n#\n", e->next);
 	if (e->see == NULL)
 		puts("# Needed before: fencing, with a device for each node, and "
 		     "stonith-enabled=true.");
@@ -169,6 +179,6 @@ int main(int argc, char **argv)
 		layout_free(&plan);
 		return fflush(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
 	}
-	fputs("usage: layout-example {cotdb|witness|nfs|events}.{crm|pcs}\n", stderr);
+	fputs("usage: layout-example {cotdb|mount|witness|nfs|events}.{crm|pcs}\n", stderr);
 	return EXIT_FAILURE;
 }
