@@ -61,9 +61,9 @@ def test_what_a_test_names():
     assert {"tests/system/chaos/faults.py", "tests/system/cluster/harness.py", "tools/sandbox.d/power.py"} <= named
     assert programs == {"tests/system/chaos/crew"} and not any(path.startswith("doc/") for path in named)
     assert "doc/ctdb-commands.md" in found.of("tests/system/ctdb/test-subcommands")[0]
-    block = "block " + json.dumps(["doc/install.md", "[share]"])
-    assert found.noted(block) == inputs(("doc/install.md", "\nText.\n")).noted(block) \
-        != inputs(("doc/install.md", "\n    [share]\n")).noted(block)
+    block = "block " + json.dumps(["doc/by-hand.md", "[share]"])
+    assert found.noted(block) == inputs(("doc/by-hand.md", "\nText.\n")).noted(block) \
+        != inputs(("doc/by-hand.md", "\n    [share]\n")).noted(block)
     titles = {test.title for test in selection.find()}
     assert [name for name in selection.SHORT if name[-1] != "/" and name not in titles] == []
 

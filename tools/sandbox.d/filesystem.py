@@ -44,7 +44,7 @@ class Filesystem:
     def share(self, name: str) -> str:
         """A section of smb.conf."""
         text = manual.block(f"vfs objects = {self.module}\n") if self.uses_module else \
-            manual.block("[share]", "doc/install.md").partition("\n\n")[2]
+            manual.block("[share]", "doc/by-hand.md").partition("\n\n")[2]
         return text.replace("[share]", f"[{name}]").replace("/share\n", f"/{name}\n")
 
     def parameters(self) -> dict[str, str]:

@@ -88,7 +88,7 @@ def write_client(folder):
 
 def conf_on(real: filesystem.Filesystem, persistent_handles: bool) -> str:
     """smb.conf with the manual's file ids and shares."""
-    general = manual.block("[share]", "doc/install.md").partition("\n\n")[0]
+    general = manual.block("[share]", "doc/by-hand.md").partition("\n\n")[0]
     file_ids = [line.strip() + "\n" for line in general.splitlines()
                 if "fileid" in line or ("getwd" in line and not has_persistent_handles())]     # 4.25 has dropped it
     shares = "".join("\n" + real.share(share) for share in SHARES)

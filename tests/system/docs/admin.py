@@ -68,9 +68,9 @@ class Admin(Samba, Life):
                + f", not {done.returncode}\n{done.stdout}{done.stderr}" * (done.returncode not in may_end))
         return done.stdout
 
-    def configure_as_in_install(self):
-        """doc/install.md; what it says of every node is done there, the rest is typed on one."""
-        blocks = page.blocks(page.sections("doc/install.md")["First configuration"])
+    def configure_by_hand(self):
+        """doc/by-hand.md; what it says of every node is done there, the rest is typed on one."""
+        blocks = page.blocks(page.sections("doc/by-hand.md")["First configuration"])
         smb_conf = next("\n".join(b) + "\n" for b in blocks if b[0] == "[global]")
         for k, host in enumerate(HOSTS, 1):
             base.write(self.path(host, "/etc/samba/smb.conf"), smb_conf)

@@ -96,7 +96,7 @@ CASES = [
     Case("", "at most 4096", "take some out", sed("602,$d"),
          f"seq -f '[s%g]' 4097 | sed 'a path = /clusterfs/share' >>{CONF}"),
 ]
-# They point to a section of install.md, whose way docs/setup types
+# They point to a section of takeover.md, whose way docs/setup types
 BY_HAND = [("domain logons = yes\n", "belongs to a domain"), ("passdb backend = ldapsam\n", "and this server has")]
 
 # The refusals that test_takeover.py, test_undo.py and test_setup.py meet, and those that need a broken machine
@@ -131,10 +131,10 @@ def test_each_advice_helps(cluster):
         advice_follow(c, case, refusals(c, case))
         assert answer(c, 1, TAKE_OVER + case.then + " --dry-run")["changed"]
     assert smbd.USER in c.sh(1, "pdbedit -L"), "the user of the file smbpasswd has been converted"
-    install = pathlib.Path(SOURCE, "doc/install.md").read_text()
+    manual = pathlib.Path(SOURCE, "doc/takeover.md").read_text()
     for conf, cause in BY_HAND:
         text, *_ = [one for one in refusals(c, Case(conf + SHARE, "", "", "")) if cause in one]
-        assert "# " + re.search('see "(.*)" in install.md', text)[1] + "\n" in install
+        assert "# " + re.search('see "(.*)" in takeover.md', text)[1] + "\n" in manual
 
 
 @pytest.mark.long

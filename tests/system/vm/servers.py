@@ -5,7 +5,7 @@
         with lab.planned("a reboot", 2):
             lab.type(2, "reboot")
 
-With crmsh the file server is made by doc/tour.md, up to its Linux client. With pcs it is made by hand.
+With crmsh the file server is made by doc/tour.md, up to its Linux client. With pcs it is made by doc/by-hand.md.
 Nothing stands in for a command but `editor`, and guest/cibadmin, which lengthens the time-outs of setup's resources.
 The hosts have the pages' names and, but for the network, their addresses.
 """
@@ -32,6 +32,7 @@ import page                                                                     
 SYSTEM = ["TERM=dumb", "systemd.show_status=no", "systemd.journald.forward_to_console=yes",
           "systemd.default_timeout_start_sec=600"]
 INSTALL = page.sections("doc/install.md")
+BY_HAND = page.sections("doc/by-hand.md")
 TOUR = {heading: [command for _, command in page.commands(text)]
         for heading, text in page.sections("doc/tour.md").items()}
 USER, PASSWORD = "alice", "secret"
@@ -144,11 +145,10 @@ class Servers(Lab):
             self.type(k, command)
 
     def cluster_make(self) -> None:
-        *with_tools, filesystem = page.blocks(INSTALL["A new cluster"])
-        self.type_block(with_tools[self.cluster_block])
+        self.type_block(page.blocks(INSTALL["A new cluster"])[self.cluster_block])
         for k in 1, 2:
             expect("2Node" in self.sh(k, "corosync-quorumtool -s"), "either node alone would have quorum")
-        self.type_block(filesystem)
+        self.type_block(*page.blocks(INSTALL["Create the filesystem"]))
         self.sh(1, "crm_attribute -n load-threshold -v 0%")     # or Pacemaker does one thing at a time
 
     def checked(self, k: int) -> None:
@@ -157,7 +157,7 @@ class Servers(Lab):
                "cotdb check only remarks that the name /dev/vda may change: " + output)
 
     def health_checked(self, k: int) -> None:
-        """A node's own failover check has 30 s (limits.md), too little for an emulated processor. checked() gives it
+        """A node's own failover check has 30 s (cotdb(8)), too little for an emulated processor. checked() gives it
         more time, and allows no warning."""
         problems = json.loads(self.run(k, "cotdb health --timeout=60s --output-as=json").stdout)["problems"]
         warnings = [problem["detail"] for problem in problems if problem["name"] == "config-warning"]
@@ -273,8 +273,6 @@ class WithCrmsh(Servers):
         expect(" has moved from " in output, "verify moves an address")
         expect_equal(re.findall(r"\b([A-Z]+): ", output), ["OK"], "and passes without a finding")
         self.linux_connects()
-        for k in 1, 2:      # check would look in it for a take-over, and has only 5 s to load it (limits.md)
-            self.sh(k, "rm /etc/samba/smb.conf.before-cotdb")
         at_once(self.checked, (1, 2))
         self.expect_untroubled(marks, 1)
 
@@ -284,14 +282,14 @@ class WithPcs(Servers):
 
     def install(self, k: int) -> None:
         super().install(k)
-        (disable,), smb_conf, *_ = page.blocks(INSTALL["First configuration"])
+        (disable,), smb_conf, *_ = page.blocks(BY_HAND["First configuration"])
         self.type(k, disable + " winbind")
         self.sh(k, "printf '%s\\n' " + shlex.join(smb_conf) + " >/etc/samba/smb.conf")
         # One request of pcs can stop all resources of a node, and has systemd reload its units several times
         self.sh(k, f"echo default_request_timeout = {START} >>/usr/lib/python3/dist-packages/pcs/settings.py")
 
     def configure(self) -> None:
-        for block in page.blocks(INSTALL["First configuration"])[2:]:
+        for block in page.blocks(BY_HAND["First configuration"])[2:]:
             for line in block:
                 command, _, comment = map(str.strip, line.partition("  #"))
                 self.type(2, comment.partition("with pcs: ")[2] or command.replace("cotdb.crm", "cotdb.pcs"))
