@@ -121,7 +121,7 @@ bool vadmin_fences_storage(struct sim *s, struct vnode *n)
 }
 
 /* Each of two engines has had the other fenced, and both go on. Only a witness could stop the commits of one
- * (doc/limits.md). What both nodes have still counts, and the rest has to stay on some disk: check_stored(). */
+ * (fencing.md). What both nodes have still counts, and the rest has to stay on some disk: check_stored(). */
 static void vadmin_both_go_on(struct sim *s, uint32_t both)
 {
 	size_t kept = 0;

@@ -59,7 +59,7 @@ void vfloors_save(void *world, struct slice table, struct slice members)
 }
 
 /* A fenced engine runs on, and begins a generation without a node whose disk has a plan without it. With no witness,
- * nothing tells that node's next start of it (doc/limits.md, "Fabric fencing"). */
+ * nothing tells that node's next start of it (doc/design/fencing.md, "Fabric fencing"). */
 bool vfloors_have_forked(const struct sim *s, const struct vengine *e, uint32_t nodes)
 {
 	bool has_forked = false;

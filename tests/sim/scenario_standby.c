@@ -28,7 +28,7 @@ void sim_turn_of(struct sim *s, uint32_t nodes, bool must_serve)
 	uint64_t timeout_us = 1000ULL * s->timeout_ms;
 
 	sim_stop_daemons(s, UINT32_MAX);
-	/* A supervisor that corosync still lists may be taken for running, as doc/limits.md says */
+	/* A supervisor that corosync still lists may be taken for running, as doc/design/fencing.md says */
 	sim_run_until(s, s->now_us + 2 * timeout_us, sim_is_never);
 	sim_trace(s, "only the nodes %#x start", nodes);
 	sim_stop_daemons(s, ~nodes);

@@ -172,7 +172,7 @@ struct sim {
 	struct vengine *engines;
 	uint32_t engines_n;
 	uint32_t
-	    overtaken_n; /* engines that have quit for a late write to the witness (doc/limits.md) */
+	    overtaken_n; /* engines that have quit for a late write to the witness (doc/design/floors.md) */
 	uint64_t next_boot_id;
 
 	/* corosync */

@@ -159,7 +159,8 @@ static bool commit_is_outdated(const struct core *c, const struct commit *m)
 /* Whether its client has read a commit that was never acknowledged, and that a transfer has dropped since. As with an
  * overtaken commit, the engine disconnects Samba instead of passing on the refusal (commit_cause()).
  * Clients read the file themselves, so only the sequence number shows what they read. Samba's transaction lock keeps
- * other commits from reaching that number again; a diverged version that has it goes unnoticed (doc/limits.md). */
+ * other commits from reaching that number again; a diverged version that has it goes unnoticed
+ * (doc/design/transactions.md). */
 static bool commit_has_lost_base(const struct core *c, const struct commit *m)
 {
 	const struct replica *r = commit_replica(c, m);

@@ -17,11 +17,11 @@ A fault that may end any engine counts once for each node, and an admin who stop
 any number of moves.
 Without fencing that ends processes, two nodes can have an address, and Pacemaker then stops it on both.
 It also stops the addresses, and then smbd, when an admin refreshes cotdb while that is unmanaged. And it restarts an
-address when fencing is enabled after the address has left a lost node without it (doc/limits.md). A node that is out of
+address when fencing is enabled after the address has left a lost node without it (pacemaker.md). A node that is out of
 service may disconnect its residents. So may one whose mount the walk has taken away, or where the walk asks for that.
 
 `stranded` and `nowhere` apply to rounds that leave Pacemaker and the engines alone. When the domain controller has
-been away for all nodes, one that finds it later than the others has CATCH_UP_S more (doc/limits.md). A round is judged
+been away for all nodes, one that finds it later than the others has CATCH_UP_S more (serving.md). A round is judged
 once the cluster has been whole again."""
 import itertools
 from collections.abc import Iterator

@@ -227,7 +227,7 @@ class Admin(Faults):
         return is_done and self.is_reloaded
 
     def acknowledge(self):
-        """What health goes on warning of until an admin has seen it (doc/limits.md): failures that Pacemaker remembers,
+        """What health goes on warning of until an admin has seen it (see cotdb(8)): failures that Pacemaker remembers,
         and saved files. Whether Pacemaker has to act."""
         is_any = False
         for _ in range(PATIENCE):

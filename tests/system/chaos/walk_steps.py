@@ -51,7 +51,7 @@ DISK_BREAKS = {
     "every-full-disk": Kind(1, 5, 60, ANY, False),
 }
 FAULTS |= SHARE_BREAKS | DISK_BREAKS
-# Never beside other steps: without the lock's file, nothing keeps an old replica out (doc/limits.md)
+# Never beside other steps: without the lock's file, nothing keeps an old replica out (doc/design/floors.md)
 LOCK_BREAKS = {"lock-unmounted": Kind(1, 5, 60, OWN, True), "every-lock-unmounted": Kind(1, 5, 60, ANY, False)}
 BREAKS = SHARE_BREAKS | DISK_BREAKS | LOCK_BREAKS
 ALONE = {               # of 100 rounds, so many are this and nothing else

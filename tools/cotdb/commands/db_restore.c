@@ -385,7 +385,7 @@ static void restore_text(const struct restore *r)
 		puts("Empty records remain, and winbindd cannot map their SIDs: the commit that "
 		     "removes them was "
 		     "too large. Restore again when all nodes run this release and have enough "
-		     "free space. Above 250 MiB that does not help: see doc/limits.md.");
+		     "free space. Above 250 MiB that does not help: see cotdb(8).");
 	if (p->mappings_kept > 0)
 		printf("%zu newer mappings were kept, so that nobody else gets their ids.\n",
 		       p->mappings_kept);

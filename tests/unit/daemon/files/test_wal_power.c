@@ -98,7 +98,7 @@ static struct tdb_context *recovered(const char *in)
 		t = tdb_open(file, 0, TDB_DISALLOW_NESTING, O_RDWR, 0);
 	}
 	globfree(&g);
-	/* Without a log, space may be left that the engine cannot explain (doc/limits.md) */
+	/* Without a log, space may be left that the engine cannot explain (doc/design/transactions.md) */
 	if (t != NULL &&
 	    (store_judge_file(tdb_fd(t), &v, NULL) != 0 || (had_log && v.odd_bytes > 0))) {
 		why = v.why != NULL ? v.why : "the file has space that no list names";
