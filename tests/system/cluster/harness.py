@@ -37,6 +37,7 @@ BEGIN = time.monotonic()
 # Neither sorted nor by its number does a name come where the id does
 NAMES = ("fs20 fs3 fs11 store.b fs1 archive fs02 nas-7 fs100 backup fs9 fs31 Gamma fs8 alpha fs17").split()
 PATIENCE = 3    # the bounds of waits are those of an idle machine; a busy one may take this many times as long
+DIED = range(124, 193)      # exit codes of timeout(1), and the shell's for a program that cannot start or gets a signal
 
 
 def lock_on_host():
@@ -126,7 +127,8 @@ class Cluster:
         return next(f"node{n['number']}" for n in base.request("status") if n["name"] == name)
 
     def run(self, k, command, timeout=60):
-        """Run a shell command in a node: the finished process."""
+        """Run a shell command in a node: the finished process. It may have died or never begun, so neither a failure
+        nor the absence of some output proves anything: for these, use fails(), sh() or output()."""
         return base.run_in(self.node(k), "sh", "-c", command, timeout=timeout)
 
     def sh(self, k, command, timeout=60):
@@ -134,6 +136,26 @@ class Cluster:
         if done.returncode:
             sys.exit(f"node{k}: {command}: exit code {done.returncode}\n{done.stdout}{done.stderr}")
         return done.stdout
+
+    def run_to_end(self, k, command, timeout=60):
+        """Like run(), but the test fails unless the command has run and has chosen its exit code itself."""
+        done = self.run(k, "echo\n" + command, timeout)     # nsenter exits with 1 if the node is off, as grep may
+        if not done.stdout or done.returncode < 0 or done.returncode in DIED:
+            sys.exit(f"node{k}: {command}: did not run to its end: exit code {done.returncode}\n"
+                     f"{done.stdout}{done.stderr}")
+        done.stdout = done.stdout[1:]
+        return done
+
+    def output(self, k, command, codes, timeout=60):
+        """Like sh(), for a command that has to end with one of these exit codes."""
+        done = self.run_to_end(k, command, timeout)
+        if done.returncode not in codes:
+            sys.exit(f"node{k}: {command}: exit code {done.returncode}, not in {codes}\n{done.stdout}{done.stderr}")
+        return done.stdout
+
+    def fails(self, k, command, timeout=60):
+        """Whether the command reports a failure. If it dies or never runs, the test fails."""
+        return self.run_to_end(k, command, timeout).returncode != 0
 
     def start(self, k, command):
         """Start a shell command in a node and go on: the running process."""
@@ -318,6 +340,14 @@ class Cluster:
         out = self.sh(k, "crm_mon -1 --output-as=xml")
         rows = [dict(re.findall(r'(\w+)="([^"]*)"', f)) for f in re.findall(r"<failure ([^>]*)>", out)]
         return [{**row, "node": self.alias(row["node"])} for row in rows]
+
+
+def cotdb_check(c, k):
+    """The text of a `cotdb check` that has come to its summary; it exits with 1 when it finds errors."""
+    text = c.output(k, "cotdb check", (0, 1))
+    if not re.search(r"\d+ errors?, \d+ warning", text):
+        sys.exit(f"node{k}: cotdb check prints no summary:\n{text}")
+    return text
 
 
 def cotdb_status(c, k):
