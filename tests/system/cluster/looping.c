@@ -5,10 +5,12 @@
  *   /run/loop          it never sleeps
  *   /run/loop-dozing   it sleeps for a moment every 10 ms
  *
- * With /run/unprivileged it gives up the right to real-time priority.
+ * With /run/unprivileged it gives up the right to real-time priority, and sees corosync with it on any host.
  */
 #include <errno.h>
 #include <linux/capability.h>
+#include <sched.h>
+#include <stdbool.h>
 #include <string.h>
 #include <sys/epoll.h>
 #include <sys/resource.h>
@@ -27,9 +29,23 @@ static void privilege_drop(void)
 	(void)setrlimit(RLIMIT_RTPRIO, &(struct rlimit){ 0 });
 }
 
+static bool is_engine(void)
+{
+	return strcmp(program_invocation_short_name, "cotdb-engine") == 0;
+}
+
+int sched_getparam(pid_t pid, struct sched_param *param)
+{
+	if (!is_engine() || access("/run/unprivileged", F_OK) != 0)
+		return (int)syscall(SYS_sched_getparam, pid, param);
+	privilege_drop();
+	param->sched_priority = 99;
+	return 0;
+}
+
 int epoll_wait(int fd, struct epoll_event *events, int n, int timeout_ms)
 {
-	if (strcmp(program_invocation_short_name, "cotdb-engine") == 0) {
+	if (is_engine()) {
 		while (access("/run/loop", F_OK) == 0)
 			;
 		while (access("/run/loop-dozing", F_OK) == 0) {
@@ -37,8 +53,6 @@ int epoll_wait(int fd, struct epoll_event *events, int n, int timeout_ms)
 				;
 			usleep(100);
 		}
-		if (access("/run/unprivileged", F_OK) == 0)
-			privilege_drop();
 	}
 	return epoll_pwait(fd, events, n, timeout_ms, NULL);
 }
