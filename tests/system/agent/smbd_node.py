@@ -61,7 +61,9 @@ def expect_act(action, code, word="", **options):
 def processes(names=NAMES):
     """{pid: program} of what belongs to smbd in the node, without what has ended. By the file: Samba's processes
     call themselves what they like, such as smbd[192.0.2.1]."""
-    rows = re.findall(r"(\d+)/exe .*/(\S+)", c.run(1, "find /proc/[0-9]*/exe -maxdepth 0 -printf '%p %l\n'").stdout)
+    links = c.output(1, "find /proc/[0-9]*/exe -maxdepth 0 -printf '%p %l\n'", (0, 1))      # 1: a process has ended
+    rows = re.findall(r"(\d+)/exe .*/(\S+)", links)
+    assert rows, "find lists no process at all"
     return {int(pid): name for pid, name in rows if re.fullmatch(names, name)}
 
 

@@ -58,7 +58,7 @@ def _(r):
         r.enter(1, r.part(fix, "systemctl [^;]*").replace("systemctl", "SYSTEMD_OFFLINE=1 PATH=/tmp:$PATH systemctl")
                 .replace(" --now", ""))
         r.c.settle()
-        assert r.c.run(1, "pidof winbindd").returncode != 0
+        assert r.c.fails(1, "pidof winbindd")
         r.do(fix, shell + " resource [^;]*")
         r.c.settle()
         r.expect_mended("systemd-starts")

@@ -235,7 +235,7 @@ def _(r):
               "$(ctdb getdbstatus left.tdb | sed -n 's/^path: //p')")
     with r.c.start(1, "ctdb -t 100 readkey left.tdb key") as waiter:
         r.named(1, "lock-held", 2, "has ended")
-        assert all("kill" not in r.c.run(k, "cotdb status").stdout for k in (1, 2))
+        assert all("kill" not in r.c.output(k, "cotdb status", (0, 3)) for k in (1, 2))
         r.follow("lock-held")
     assert waiter.returncode == 0
 

@@ -25,6 +25,10 @@ class Life(Cluster):
     def has(self, k, *keys):
         return all(f"value of {key}" in self.run(k, f"ctdb pfetch {DB} {key}").stdout for key in keys)
 
+    def lacks(self, k, key):
+        """Whether the database, which has to be served, is without that key."""
+        return not self.sh(k, f"ctdb pfetch {DB} {key}").strip()
+
     def expect_all_have(self, *keys, on=None):
         for k in on or range(1, self.n + 1):
             self.wait(f"node{k} has {' '.join(keys)}", lambda: self.has(k, *keys), 10)

@@ -220,7 +220,7 @@ def progress_is_shown(c):
         assert not re.search("\033(?!\\[K)|\x9b", screen), "a name has sent an escape sequence"
         assert not re.search(r"\d%\033\[K(?!\r)", screen), "a bar was left on the screen"
     assert "\033" not in at_terminal(c, "cotdb db backup /tmp/p.tar --json")
-    assert c.run(1, "TERM=xterm cotdb db backup /tmp/p.tar").stderr == ""
+    assert c.sh(1, "TERM=xterm cotdb db backup /tmp/p.tar 2>&1 >/dev/null") == ""
 
 
 def offered_commands_can_be_pasted(c):

@@ -85,7 +85,7 @@ esac
 
     def wait_gone(self, k):
         """4.22 waits for its addresses to move before it ends, for some seconds."""
-        self.wait(f"node{k} has no ctdbd", lambda: self.run(k, "pidof ctdbd").returncode, 60, 0.2)
+        self.wait(f"node{k} has no ctdbd", lambda: self.fails(k, "pidof ctdbd"), 60, 0.2)
 
     def dump(self):
         for k in range(1, N + 1):

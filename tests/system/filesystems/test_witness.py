@@ -42,7 +42,7 @@ def test_full_volume(cluster):
     c.wait_active()
     witness.expect_served(site, "", 1)
     c.sh(1, "gluster volume set files storage.reserve 99")
-    c.wait("the volume is full", lambda: c.run(1, "echo x >/clusterfs/probe$$").returncode, 60, 1)
+    c.wait("the volume is full", lambda: c.fails(1, "echo x >/clusterfs/probe$$"), 60, 1)
     c.sh(1, "crm_resource --restart --resource " + site.clone, 200)
     witness.expect_served(site, "", 1, 2, 3)
     c.sh(2, f"{witness.ctdb(20)} pstore {witness.DB} key full")

@@ -50,6 +50,7 @@ with Samba(len(NODES)) as c:
     expect(done.returncode and "running on this node" in done.stderr, "the package is not removed while cotdb runs")
     expect_equal(c.smbclient(2, "ls from2").returncode, 0, "and the node serves on")
     follow(c, 2, *offered(done.stderr))
-    expect_equal(c.run(2, "readlink /proc/[0-9]*/exe | grep cotdb").stdout, "", "then nothing of cotdb runs")
+    programs = c.output(2, "readlink /proc/[0-9]*/exe", (0, 1))     # 1: a process has ended
+    expect(programs and "cotdb" not in programs, f"then nothing of cotdb runs: {sorted(set(programs.split()))}")
     c.sh(2, "/var/lib/dpkg/info/cotdb.prerm remove")
     shutil.copytree(f"{base.SANDBOX}/nodes/node1/var/lib/cotdb", sys.argv[1])

@@ -41,7 +41,7 @@ def pid_of(c: Answers, k: int, smb: smb3.Connection) -> int:
 
 
 def wait_ended(c: Answers, k: int, pid: int) -> None:
-    c.wait("its smbd has ended", lambda: c.run(k, f"kill -0 {pid}").returncode, 30, 0.2)
+    c.wait("its smbd has ended", lambda: c.fails(k, f"kill -0 {pid}"), 30, 0.2)
 
 
 def kill_smbd(c: Answers, smb: smb3.Connection) -> None:

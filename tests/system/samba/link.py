@@ -25,7 +25,7 @@ crm resource start c_smbd""", timeout=200)
 
 
 def where(c, address):
-    return [k for k in range(1, c.n + 1) if c.sh(k, f"ip -o address show to {address} | wc -l").strip() != "0"]
+    return [k for k in range(1, c.n + 1) if c.sh(k, f"ip -o address show to {address}")]
 
 
 def wait_on(c, what, addresses, *nodes):
@@ -34,10 +34,12 @@ def wait_on(c, what, addresses, *nodes):
 
 
 def kept_off(c, k, asked=None):
-    """The resources for which the CIB has node k's attribute"""
-    path = f"//node_state[@uname='{c.name(k)}']/transient_attributes"
-    state = c.run(asked or k, f'cibadmin --query --xpath "{path}"').stdout
-    return sorted(re.findall(r'name="cotdb-link-([^"]*)" value="down"', state))
+    """The resources for which the CIB has node k's attribute; None if the CIB cannot be read"""
+    path = f"//node_state[@uname='{c.name(k)}']"
+    state = c.run(asked or k, f'cibadmin --query --xpath "{path}"')
+    if state.returncode:
+        return None
+    return sorted(re.findall(r'name="cotdb-link-([^"]*)" value="down"', state.stdout))
 
 
 def no_link(c, k, address):

@@ -147,7 +147,7 @@ class Lab(Cluster):
             self.drop(away, "--syn")
             pids = ",".join(re.findall(r"pid=(\d+)", self.connections()))
             self.on_clients(f"ss -K dst {OWN}")
-            self.wait("their smbds have ended", lambda: self.run(self.own, f"ps -p {pids}").returncode, 20, 0.2)
+            self.wait("their smbds have ended", lambda: self.fails(self.own, f"ps -p {pids}"), 20, 0.2)
             self.step("meanwhile")
             self.wait("the rivals have written", lambda: all(
                 (directory / "shared").read_text() == "new" and int((directory / "counter").read_text()) > 2

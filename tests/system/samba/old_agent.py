@@ -131,7 +131,7 @@ class OldAgent(Samba):
         expect("0 errors" in said and "[not-" not in said, "cotdb check misses nothing")
         self.type("crm_mon")
         expect(ADDRESS in self.sh(1, "cotdb addresses"), "cotdb follows the address")
-        expect_equal(self.run(1, "pidof ctdbd").stdout + self.run(2, "pidof ctdbd").stdout, "", "ctdbd is gone")
+        expect_equal([self.output(k, "pidof ctdbd", (0, 1)) for k in (1, 2)], ["", ""], "ctdbd is gone")
 
     def resources(self):
         return sorted(self.sh(1, "crm_resource --list-raw").split())

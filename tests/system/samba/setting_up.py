@@ -130,7 +130,7 @@ def single_server(c, k=1):
     c.wait("smbd listens", lambda: c.sh(k, "ss -Htln sport = :445"), 30, 0.2)
     yield
     c.sh(k, "kill $(cat /run/samba/smbd.pid)")
-    c.wait("smbd has ended", lambda: c.run(k, "pidof smbd").returncode, 30, 0.2)
+    c.wait("smbd has ended", lambda: c.fails(k, "pidof smbd"), 30, 0.2)
 
 
 def state(c):

@@ -45,7 +45,7 @@ def expect_login(c, password, *numbers):
 def expect_smbd_waits(c, k, why):
     c.wait(f"crm_mon says: {why}",
            lambda: any("p_smbd" in line and why in line for line in c.run(k, "crm_mon -1").stdout.splitlines()), 90, 1)
-    assert c.run(k, "pidof smbd winbindd").returncode != 0
+    assert c.fails(k, "pidof smbd winbindd")
 
 
 def problem(c, k, name):
@@ -69,7 +69,7 @@ def test_stale_after_standby(cluster):
     assert "passdb.tdb is on " + c.name(1) in problem(c, 2, "database-lost")
     unconfirmed = c.run(2, "cotdb accept-loss")
     assert unconfirmed.returncode == 1 and "passdb.tdb" in unconfirmed.stdout
-    assert c.run(2, "pdbedit -L").returncode != 0
+    assert c.fails(2, "pdbedit -L")
     fencings = c.fencings()
     c.sandbox("start", "node1")
     expect_login(c, "new", 1, 2)

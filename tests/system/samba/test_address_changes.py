@@ -122,7 +122,8 @@ def test_add_and_remove(cluster):
 
 def node_away(c, k):
     c.sh(1, f"crm_standby --update on --node {c.name(k)} && {SETTLE}", 120)
-    c.wait("the CIB has lost smbd's attribute", lambda: c.run(1, SERVED.format(c.name(k))).returncode, 60, 0.5)
+    c.wait("the CIB has lost smbd's attribute",
+           lambda: c.run(1, SERVED.format(c.name(k))).returncode == 105, 60, 0.5)      # no such object
     c.sh(1, f"crm_standby --delete --node {c.name(k)} && {SETTLE}", 120)
 
 

@@ -154,7 +154,8 @@ def test_domain():
         c.start_samba()
         wait_state(c, "domain", "ok", 1, 2)
         sid = re.findall(r"S-[\d-]+", c.sh(1, "net getdomainsid"))[-1]
-        assert "NSS" in str(health(c)["not_tested"]) and sid not in c.run(1, "ctdb catdb autorid.tdb").stdout
+        assert "NSS" in str(health(c)["not_tested"])
+        assert "autorid.tdb" not in c.sh(1, "ctdb getdbmap") or sid not in c.sh(1, "ctdb catdb autorid.tdb")
         assert c.logs_in(c.address(1)) and sid in c.sh(1, "ctdb catdb autorid.tdb")
         c.wait("NSS is tested", lambda: not health(c)["not_tested"], 30, 2)
         expect_no_log(c, 2)

@@ -22,7 +22,7 @@ def running(c, k):
 
 
 def is_served(c, k):
-    return 'value="1"' in c.run(1, SERVED.format(c.name(k))).stdout
+    return 'value="1"' in c.output(1, SERVED.format(c.name(k)), (0, 105))     # 105: no such object
 
 
 def wait_serving(c):

@@ -90,14 +90,15 @@ def test_other_ends_do_not_count():
         configure(c, "root preexec = /bin/false")
         for _ in range(3):
             assert c.smbclient(2, "put /etc/hostname x").returncode == 0
-            assert c.smbclient(2, "ls", credentials="smbuser%wrong").returncode != 0
+            refused = c.smbclient(2, "ls", credentials="smbuser%wrong")
+            assert refused.returncode != 0 and "NT_STATUS_LOGON_FAILURE" in refused.stdout
         for i, end in enumerate(("", "kill -TERM {}", "kill -KILL {}", "smbcontrol 1:{} shutdown")):
             connection, pid = user(c, f"end{i}")
             if end:
                 c.sh(2, end.format(pid))
             else:
                 connection.disconnect()
-            c.wait(f"it has ended: {end or 'cut off'}", lambda: c.run(2, f"test -e /proc/{pid}").returncode != 0, 20)
+            c.wait(f"it has ended: {end or 'cut off'}", lambda: c.fails(2, f"test -e /proc/{pid}"), 20)
 
         users = [user(c, f"restart{i}") for i in range(3)]
         c.sh(2, f"crm_resource --restart --resource p_smbd --node {c.name(2)}", 200)

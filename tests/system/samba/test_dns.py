@@ -53,7 +53,7 @@ def test_dns():
         assert addresses(c, f"add {NEW_6}/64 --interface eth0")["foreign"] == [FOREIGN]
         assert records(c) == first | {NEW, NEW_6, FOREIGN}
         assert addresses(c, f"remove {NEW_6} --dry-run")["stale"] == [NEW_6]
-        assert c.run(1, f"cotdb addresses remove {NEW_6} </dev/null").returncode != 0      # not confirmed
+        assert c.fails(1, f"cotdb addresses remove {NEW_6} </dev/null")      # not confirmed
         assert NEW_6 in records(c)
         assert addresses(c, f"remove {NEW_6}")["state"] == "same"
         assert records(c) == first | {NEW, FOREIGN}

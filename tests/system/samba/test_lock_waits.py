@@ -85,7 +85,7 @@ def test_lock_waits(cluster):
             check_transaction(c, 1)
         check_transaction(c, 2)
         for k in 1, 2, 3:
-            assert c.run(k, "grep \"Samba's lock\\|a transaction lock\" /var/log/cotdb.log").stdout == ""
+            assert c.output(k, "grep \"Samba's lock\\|a transaction lock\" /var/log/cotdb.log", (0, 1)) == ""
         check_file(c)
     assert waiter.wait(60) == 0
     c.wait("nothing waits", lambda: not any(waits(c, k) for k in (1, 2, 3)), 30, 0.5)

@@ -19,7 +19,7 @@ def use_backend(c, backend):
     for k in 1, 2:
         c.sh(k, f"sed -i 's/: backend = .*/: backend = {backend}/; s/: range = .*/: range = 2000000-2999999/' "
                 "/etc/samba/smb.conf; smbcontrol winbindd shutdown")
-        c.wait("winbindd has stopped", lambda k=k: c.run(k, "pidof winbindd").returncode != 0, 30)
+        c.wait("winbindd has stopped", lambda k=k: c.fails(k, "pidof winbindd"), 30)
         c.sh(k, "winbindd -D")
         c.wait("winbindd allocates ids", lambda k=k: c.run(k, "wbinfo --allocate-gid").returncode == 0, 30)
 
@@ -40,7 +40,7 @@ def ranges_have_one_domain(c):
             "ctdb backupdb autorid.tdb /tmp/ranges && ctdb restoredb /tmp/new && net idmap set range 5 S-1-5-21-2-2-2")
     assert restore(c, "/tmp/ranges --missing")["skipped"] == [
         "S-1-5-21-1-1-1: its range 5 now belongs to S-1-5-21-2-2-2"]
-    assert c.run(2, "net idmap get range S-1-5-21-1-1-1").returncode != 0
+    assert c.fails(2, "net idmap get range S-1-5-21-1-1-1")
     assert c.sh(2, "wbinfo -G 2500500 && wbinfo -G 2600500").split() == ["S-1-5-21-2-2-2-500", "S-1-5-21-3-3-3-500"]
     restore(c, "/tmp/ranges")
     c.sh(2, "net idmap set range 7 S-1-5-21-2-2-2")

@@ -188,7 +188,7 @@ def check_share_on_one_node(c):
     c.wait("it is no outage", lambda: c.run(1, "cotdb rolling-restart --dry-run").returncode == 0, 60, 1)
     c.sh(2, "mkdir -p /archive /run/archive && bindfs /run/archive /archive")
     c.wait("health's fix has worked", lambda: cotdb(c, 2, "wait-serving")["note"] is None, 60, 1)
-    assert "share-limited" not in c.run(2, "cotdb health").stdout
+    assert "share-limited" not in c.output(2, "cotdb health", (0, 1, 2))
     assert "share-limited" not in verifying.found(verifying.verify(c, "archive"))
     for k in 1, 2:
         c.sh(k, "cp /run/conf /etc/samba/smb.conf && umount --lazy /archive")

@@ -122,7 +122,7 @@ def reclaim(c, share, name):
     assert status == OK and one.granted(b"DH2Q")[4] == smb3.PERSISTENT
     pid = re.search(r"pid=(\d+)", c.sh(1, f"ss -Htnp dport = :{one.socket.getsockname()[1]}"))[1]
     c.sh(1, f"kill -KILL {pid}")
-    c.wait("its smbd is gone", lambda: c.run(1, f"test -e /proc/{pid}").returncode, 10)
+    c.wait("its smbd is gone", lambda: c.fails(1, f"test -e /proc/{pid}"), 10)
     assert two.log_in(smbd.USER, smbd.PASSWORD, share, guid, one.session_id) == OK
     return two.open(*how, {b"DH2C": handle + file_guid + struct.pack("<I", smb3.PERSISTENT)})[0]
 
@@ -135,7 +135,7 @@ def check_persistent_handles(c):
     add_shares(c, {"kept": available, "kept-nolock": available + NOLOCK + "[global]\npersistent handles = yes\n"})
     for k in 1, 2:
         c.sh(k, "smbcontrol smbd shutdown")
-        c.wait("smbd has ended", lambda: c.run(k, "pidof smbd").returncode, 20)
+        c.wait("smbd has ended", lambda: c.fails(k, "pidof smbd"), 20)
         c.sh(k, "smbd -D")
         c.wait("smbd answers", lambda: smbd.answers(c.node(k)), 20)
     statuses = [reclaim(c, share, name) for share in ("kept", "kept-nolock") for name in ("file", "folder", "")]

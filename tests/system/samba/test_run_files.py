@@ -67,6 +67,6 @@ def test_removed_databases(cluster):
         pid = int(client.stdout.readline())
         c.sh(2, f"kill -STOP {pid}; mv /run/cotdb /run/old && rm -r /run/old")
         c.wait("a new engine is active", lambda: c.active_anew(2, first), 90, 0.3)
-        assert c.run(2, f"grep '^State:.*stopped' /proc/{pid}/status").stdout == "", "it could use the old files"
+        assert c.fails(2, f"grep '^State:.*stopped' /proc/{pid}/status"), "it could use the old files"
     wait_serves(c, 2, 90)
     assert c.fencings() == []

@@ -133,7 +133,7 @@ def test_stalls_and_empty_mount_point(begin):
     signal(c, "STOP", victim)
     wait_state(c, "hangs", victim)
     c.sh(victim, f"crm_standby --node {c.name(victim)} --update on && crm_resource --wait", timeout=120)
-    assert c.run(victim, "pgrep cotdb-watch").stdout == ""
+    assert c.output(victim, "pgrep cotdb-watch", (0, 1)) == ""
     signal(c, "CONT", victim)
     assert c.fencings() == [] and c.failures(1) == []
 

@@ -5,6 +5,8 @@ import json
 
 import pytest
 
+from harness import cotdb_check
+
 NAME = "stream-ids-differ"
 MODULES = {"docs": "fileid streams_xattr", "mac": "fileid fruit streams_xattr", "plain": "fileid"}
 DIRECTORY, STORE = "/run/data", "/run/clusterfs/data"
@@ -81,8 +83,13 @@ def test_streams(cluster):
 
     # The advice: one node serves
     c.sh(1, f"crm_resource --ban --resource c_smbd --node {c.name(2)} && crm_resource --wait", timeout=120)
-    c.wait("the warning ends", lambda: NAME not in c.run(1, "cotdb health").stdout + c.run(1, "cotdb check").stdout,
-           60, 0.5)
+
+    def has_no_warning():
+        done = c.run(1, "cotdb health")
+        return done.returncode in (0, 1, 2) and "critical=" in done.stdout \
+            and NAME not in done.stdout + cotdb_check(c, 1)
+
+    c.wait("the warning ends", has_no_warning, 60, 0.5)
     c.sh(1, "crm_resource --clear --resource c_smbd && crm_resource --wait", timeout=120)
     expect_warning(c)
 

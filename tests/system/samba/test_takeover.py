@@ -45,7 +45,9 @@ def users_add(c):
 
 
 def is_denied(c, share, commands, credentials=smbd.CREDENTIALS):
-    return "ACCESS_DENIED" in smbclient(c, smbd.ADDRESSES[1], commands, share, credentials).stdout
+    done = smbclient(c, smbd.ADDRESSES[1], commands, share, credentials)
+    assert done.returncode == 0 or "ACCESS_DENIED" in done.stdout, done
+    return "ACCESS_DENIED" in done.stdout
 
 
 def expect_restricted(c):

@@ -188,7 +188,8 @@ def test_a_pair_is_one_old_server(cluster, has_ssh):
         assert "are one old server" in str(answer(c, 1, TAKE_OVER + " --yes")["plan"])
     else:
         answer(c, 1, named + " --yes")
-    assert ".cotdb" not in smbclient(c, smbd.ADDRESSES[0], "ls", "top", "boss%secret").stdout
+    listing = smbclient(c, smbd.ADDRESSES[0], "ls", "top", "boss%secret").stdout
+    assert "blocks available" in listing and ".cotdb" not in listing
     c.sh(1, "net conf delparm top 'veto files'; chmod 777 /clusterfs")
     assert "lock-exposed" in c.run(1, "cotdb check").stdout
     c.sh(1, "net conf setparm top 'veto files' /.cotdb/; smbpasswd -x bert")

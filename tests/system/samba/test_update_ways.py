@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+from harness import cotdb_check
 from operating import OPTIONS, SETTLE, configuration, copy_through, cotdb, engines, refusal, smbd
 from other_version import expect_updated, pretend_build, pretend_version
 import disk
@@ -148,4 +149,4 @@ def test_ways(cluster):
     for check in check_together, check_new_release, check_cotdb_too, check_changed_meanwhile, check_node_by_node:
         check(c)
         expect_updated(c, *NODES)
-    assert "restart_stamp" not in c.run(1, "cotdb check").stdout and "restart_stamp" in configuration(c)
+    assert "restart_stamp" not in cotdb_check(c, 1) and "restart_stamp" in configuration(c)

@@ -36,7 +36,7 @@ def test_port_and_name(cluster):
     configure(c, (1,), settings="smb ports = 139 4450")
     assert "port 4450 is open" in verify(c)["findings"][0]["fix"]
     c.sh(1, "smbcontrol smbd shutdown")
-    c.wait("smbd has ended", lambda: c.run(1, "pidof smbd").returncode, 30)
+    c.wait("smbd has ended", lambda: c.fails(1, "pidof smbd"), 30)
     c.sh(1, "smbd -D --port 4450")
     c.wait("smbd listens", lambda: c.sh(1, "ss -Htln sport 4450"), 30)
     assert found(verify(c)) == {"one-node": []}
