@@ -83,10 +83,10 @@ static const struct example {
 	const char *name, *purpose;
 	const char *see; /* NULL for an example that is no addition to another */
 	void (*add)(struct layout_plan *plan, const struct layout_spec *spec);
-	const char *next; /* the command to run after loading it */
+	const char *next; /* the command to run afterwards; crmsh refuses a comment with "--" */
 } examples[] = {
 	{ "cotdb", "a file server on all nodes of a cluster", NULL, layout_cluster, "cotdb check" },
-	{ "mount", "the mount that `cotdb setup` needs", NULL, mount_add, "crm_resource --wait" },
+	{ "mount", "the mount that `cotdb setup` needs", NULL, mount_add, "crm_mon -1" },
 	{ "witness",
 	  "clients of Samba's witness service move to another node before their address leaves",
 	  "configure.md says what smb.conf needs", layout_witness, "cotdb check" },
