@@ -65,6 +65,13 @@ nodist_cotdb_report_SOURCES = git_commit.c
 nodist_cotdb_smb_probe_SOURCES = git_commit.c
 nodist_cotdbd_SOURCES = git_commit.c
 
+# pkg-config describes the library, so libtool's archives are not left installed. Without them, libtool does not know
+# which files to uninstall.
+install-exec-hook:
+	rm -f "$(DESTDIR)$(libdir)"/libcotdb.la "$(DESTDIR)$(libdir)"/libcotdb.so.la "$(DESTDIR)$(pkglibdir)"/cotdb-preload.la
+uninstall-hook:
+	rm -f "$(DESTDIR)$(libdir)"/libcotdb.so* "$(DESTDIR)$(libdir)"/libcotdb.a "$(DESTDIR)$(pkglibdir)"/cotdb-preload.*
+
 # The tarball has every file that git tracks, so none has to be named in EXTRA_DIST. It has their list, too, for a
 # `make dist` where there is no git.
 dist-hook:

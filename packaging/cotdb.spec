@@ -109,7 +109,6 @@ The header of the client library for cotdb, and what a compiler needs.
 
 %install
 %make_install
-rm %{buildroot}%{_libdir}/*.la %{buildroot}%{_libdir}/cotdb/*.la
 rm -r %{buildroot}%{_datadir}/doc/%{name}
 %if !0%{?suse_version}
 rm -r %{buildroot}%{_sysconfdir}/apparmor.d
