@@ -59,9 +59,12 @@ static bool admission_ask_again(struct core *c)
 bool admission_check_file(struct core *c, struct pnn leader, uint64_t ino)
 {
 	const struct member *m = view_member(c, leader);
+	struct member *self = view_member(c, c->self);
 
 	if (m == NULL || m->held_ino == 0 || ino == 0 || ino == m->held_ino)
 		return true;
+	if (self != NULL)
+		self->has_other_inode = true;
 	core_log(c, CORE_LOG_ERROR,
 		 "the recovery lock is busy, but the leader holds another file; check the mounts | "
 		 "leader=%s inode=%llu leader_inode=%llu",
@@ -174,20 +177,29 @@ bool admission_step_aside(struct core *c)
 enum reason admission_verdict(struct core *c, enum reason why)
 {
 	const struct view *v = c->view;
+	struct reclock *l = &c->membership->reclock;
 	size_t here = 0, there = 0;
+	bool is_clear;
 
 	for (size_t i = 0; i < v->n; i++) {
 		here += member_got_lock(&v->member[i]);
 		there += v->member[i].is_planned;
 	}
-	snprintf(c->membership->reclock.text, sizeof(c->membership->reclock.text), "%s",
-		 why == REASON_LOCK_ERROR || admission_is_unanswered(why)
-		     ? c->membership->reclock.error_text
-		     : "");
-	if (why != REASON_LOCK_NOT_SHARED || there > here)
+	is_clear = why != REASON_LOCK_NOT_SHARED || there > here;
+	l->text[0] = '\0';
+	if (why == REASON_LOCK_ERROR || admission_is_unanswered(why))
+		snprintf(l->text, sizeof(l->text), "%s", l->error_text);
+	else if (why == REASON_LOCK_NOT_SHARED && view_member(c, c->self)->has_other_inode)
+		/* An agent's exit reason ends at the semicolon (lib/exit_reason.h) */
+		snprintf(l->text, sizeof(l->text),
+			 "the inode number must be the same on all nodes; it differs between this "
+			 "node and %.150s",
+			 node_name(c, v->plan_leader));
+	else if (!is_clear)
+		snprintf(l->text, sizeof(l->text), "here or on %.200s",
+			 node_name(c, v->plan_leader));
+	if (is_clear)
 		return why;
-	snprintf(c->membership->reclock.text, sizeof(c->membership->reclock.text),
-		 "here or on %.200s", node_name(c, v->plan_leader));
 	return v->n < awaited_servers(c) ? REASON_LOCK_UNDECIDED : REASON_LOCK_UNCLEAR;
 }
 

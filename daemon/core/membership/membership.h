@@ -82,6 +82,7 @@ struct member {
 	enum reason topology;
 	/* What the refused try brought */
 	bool is_joiner, has_tried;
+	bool has_other_inode; /* only of this node: it was refused, but not on the leader's file */
 	bool is_planned, has_accepted; /* in the leader's plan; it promised to take part */
 	enum reason kept_out;
 };

@@ -295,7 +295,7 @@ static void view_plan(struct core *c)
 	for (size_t i = 0; i < v->n; i++) {
 		struct member *m = &v->member[i];
 
-		m->has_tried = false;
+		m->has_tried = m->has_other_inode = false;
 		m->kept_out = REASON_NONE;
 		if (m->is_joiner)
 			m->kept_out = m->active_generation != 0 || m->has_other_db ? REASON_EVICTED
