@@ -218,6 +218,7 @@ const char *cib_hands_off_text(enum cib_hands_off why);
 /* What Pacemaker has noted of a resource on a node (cib_status.c); nothing, if the CIB came without its status */
 struct cib_history {
 	bool is_probed, is_started, has_failed;
+	bool is_pending; /* a start, stop or probe has not ended */
 	bool is_stopped; /* the last action was a stop that has succeeded */
 	bool is_absent;	 /* ... was a probe that has found nothing */
 	bool is_unfit;	 /* an action has found that this node cannot run it: OCF_ERR_INSTALLED */

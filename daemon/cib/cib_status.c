@@ -73,11 +73,12 @@ struct cib_history cib_last_history(const struct cib_node *node, const struct ci
 	h.has_failed |= has_failed(last);
 	h.degraded = degraded_why(last);
 	h.changed_s = number_of(last, "last-rc-change", 0);
-	h.is_probed = call_of(last) != LONG_MAX || !is_probe(last);
-	h.is_stopped = call_of(last) != LONG_MAX && !has_failed(last) && is_stop(last);
-	h.is_absent = call_of(last) != LONG_MAX && is_probe(last) &&
-		      number_of(last, "rc-code", 0) == OCF_NOT_RUNNING;
-	h.is_started = call_of(last) != LONG_MAX && !has_failed(last) && !is_stop(last) &&
+	h.is_pending = call_of(last) == LONG_MAX;
+	h.is_probed = !h.is_pending || !is_probe(last);
+	h.is_stopped = !h.is_pending && !has_failed(last) && is_stop(last);
+	h.is_absent =
+	    !h.is_pending && is_probe(last) && number_of(last, "rc-code", 0) == OCF_NOT_RUNNING;
+	h.is_started = !h.is_pending && !has_failed(last) && !is_stop(last) &&
 		       number_of(last, "rc-code", 0) != OCF_NOT_RUNNING;
 	return h;
 }

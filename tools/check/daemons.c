@@ -62,7 +62,7 @@ struct json_object *check_daemons(const struct cib *cib, struct cib_findings *f)
 		secondaries_check(status, f);
 	check_forwarding(cib, statuses, f);
 	check_in_force(cib, statuses, f);
-	check_databases_agree(statuses, f);
+	check_databases_agree(cib, statuses, f);
 	return statuses;
 }
 

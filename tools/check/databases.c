@@ -16,7 +16,7 @@
 #include <string.h>
 #include "lib/status/field.h"
 
-/* A younger smbd may not have attached everything yet */
+/* A younger smbd may not have attached everything yet, even if the CIB shows no start */
 #define STARTED_MS 5000U
 /* Nor may an smbd on a node where a request has waited this long */
 #define HELD_UP_MS 1000U
@@ -78,13 +78,28 @@ static bool smbd_has_attached(struct json_object *status, const struct database 
 	return false;
 }
 
+/* Between two of its databases smbd looks up accounts, which can take any time (main() in source3/smbd/server.c).
+ * Pacemaker records the actions that are under way, unless record-pending is off. */
+static bool smbd_is_pending(const struct cib *cib, struct json_object *status)
+{
+	const struct cib_node *node =
+	    cib_node_of(cib, (uint32_t)field_number(status, "node.nodeid", 0));
+
+	for (size_t i = 0; node != NULL && i < cib->n_primitives; i++)
+		if (cib_is_smbd(&cib->primitives[i]) &&
+		    cib_history(node, &cib->primitives[i]).is_pending)
+			return true;
+	return false;
+}
+
 /* Whether the node's smbd has attached all that it will. Releases before 0.3 do not report it. */
-static bool smbd_is_settled(struct json_object *status)
+static bool smbd_is_settled(const struct cib *cib, struct json_object *status)
 {
 	if (field_count(status, "samba.databases") == 0 ||
 	    !field_bool(status, "is_active", false) ||
 	    field_number(status, "clients.attaching", 0) > 0 ||
-	    field_number(status, "waiting.waited_ms", 0) >= HELD_UP_MS)
+	    field_number(status, "waiting.waited_ms", 0) >= HELD_UP_MS ||
+	    smbd_is_pending(cib, status))
 		return false;
 	FOR_EACH_IN (process, field(status, "processes")) {
 		if (strcmp(field_text(process, "program", ""), "smbd") == 0)
@@ -108,10 +123,10 @@ void check_databases(const struct smb_conf *conf, uint32_t nodeid, struct cib_fi
 	}
 }
 
-void check_databases_in_force(const struct smb_conf *conf, struct json_object *status,
-			      uint32_t nodeid, struct cib_findings *f)
+void check_databases_in_force(const struct cib *cib, const struct smb_conf *conf,
+			      struct json_object *status, uint32_t nodeid, struct cib_findings *f)
 {
-	if (!smbd_is_settled(status))
+	if (!smbd_is_settled(cib, status))
 		return;
 	for (const struct database *db = databases; db->name != NULL; db++) {
 		bool is_attached = smbd_has_attached(status, db);
@@ -122,7 +137,8 @@ void check_databases_in_force(const struct smb_conf *conf, struct json_object *s
 	}
 }
 
-void check_databases_agree(struct json_object *statuses, struct cib_findings *f)
+void check_databases_agree(const struct cib *cib, struct json_object *statuses,
+			   struct cib_findings *f)
 {
 	for (const struct database *db = databases; db->name != NULL; db++) {
 		char local[128] = "", clustered[sizeof(local)] = "";
@@ -133,7 +149,7 @@ void check_databases_agree(struct json_object *statuses, struct cib_findings *f)
 			char *names = smbd_has_attached(status, db) ? clustered : local;
 			size_t len = strlen(names);
 
-			if (smbd_is_settled(status))
+			if (smbd_is_settled(cib, status))
 				(void)snprintf(names + len, sizeof(local) - len, "%s%s",
 					       len > 0 ? ", " : "",
 					       field_text(status, "node.name", "?"));

@@ -172,8 +172,8 @@ static void check_version_noted(const char *socket, const char *own, uint32_t no
 	cotdb_close(h);
 }
 
-static void check_restarted(const char *socket, const struct smb_conf *conf, uint32_t nodeid,
-			    struct cib_findings *f)
+static void check_restarted(const struct cib *cib, const char *socket, const struct smb_conf *conf,
+			    uint32_t nodeid, struct cib_findings *f)
 {
 	struct json_object *status;
 	struct cotdb *h = NULL;
@@ -181,7 +181,7 @@ static void check_restarted(const char *socket, const struct smb_conf *conf, uin
 	if (cotdb_connect(&h, socket, STATUS_MS) != 0)
 		return;
 	if (status_ask(h, cotdb_pnn(h), &status) == 0) {
-		check_databases_in_force(conf, status, nodeid, f);
+		check_databases_in_force(cib, conf, status, nodeid, f);
 		json_object_put(status);
 	}
 	cotdb_close(h);
@@ -238,7 +238,7 @@ static void check_one(const struct cib *cib, const struct cib_primitive *smbd,
 	check_multichannel(cib, &conf, log, nodeid, f);
 	check_handles_ignored(log, nodeid, f);
 	check_takeover(&conf, log, is_background, c->timeout_ms, nodeid, f);
-	check_restarted(o.text[OPTION_socket], &conf, nodeid, f);
+	check_restarted(cib, o.text[OPTION_socket], &conf, nodeid, f);
 	if (!is_ours)
 		goto out;
 	check_socket(o.text[OPTION_socket], c->build, &conf, nodeid, f);

@@ -68,10 +68,11 @@ void check_takeover(const struct smb_conf *conf, const char *log, bool is_backgr
 /* databases.c: the databases that smb.conf keeps out of the cluster */
 void check_databases(const struct smb_conf *conf, uint32_t nodeid, struct cib_findings *f);
 /* Checks that the running smbd keeps the same databases out; status: of this node's daemon, or NULL */
-void check_databases_in_force(const struct smb_conf *conf, struct json_object *status,
-			      uint32_t nodeid, struct cib_findings *f);
+void check_databases_in_force(const struct cib *cib, const struct smb_conf *conf,
+			      struct json_object *status, uint32_t nodeid, struct cib_findings *f);
 /* Checks that all running smbds keep the same databases out; statuses: a list, one for each node */
-void check_databases_agree(struct json_object *statuses, struct cib_findings *f);
+void check_databases_agree(const struct cib *cib, struct json_object *statuses,
+			   struct cib_findings *f);
 
 /* handles.c: whether that share has the continuous availability that it asks for. has_local_ids: nodes may
  * have different ids for one of its files */

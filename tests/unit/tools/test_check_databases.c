@@ -20,6 +20,37 @@
 #define NODE(name, databases, rest)                                                                \
 	"{'node':{'name':'" name "'},'samba':{'databases':[" databases "]}," rest "}"
 #define BESIDE_A(nodes) "[" NODE("a", ALL, SETTLED) "," nodes "]"
+#define WITH_NODEID(id)                                                                            \
+	"{'node':{'name':'b','nodeid':" #id "},'samba':{'databases':[" LOCAL "]}," SETTLED "}"
+#define START_ON(id, result)                                                                       \
+	"<node_state id='" #id "' uname='n" #id                                                    \
+	"' in_ccm='true' crmd='online' join='member' expected='member'>"                           \
+	"<lrm><lrm_resources><lrm_resource id='s'><lrm_rsc_op id='s_last_0' operation='start' "    \
+	"transition-key='1:1:0:x' interval='0' " result                                            \
+	"/></lrm_resource></lrm_resources></lrm></node_state>"
+#define STARTED_ON_1  START_ON(1, "op-status='0' rc-code='0' call-id='7'")
+#define STARTING_ON_2 START_ON(2, "op-status='-1' rc-code='193' call-id='-1'")
+
+static struct cib *cib;
+
+static int cib_setup(void **state)
+{
+	static const char text[] =
+	    "<cib><configuration><nodes><node id='1' uname='n1'/><node id='2' uname='n2'/></nodes>"
+	    "<resources><primitive id='s' class='ocf' provider='cotdb' type='smbd'/></resources>"
+	    "</configuration><status>" STARTED_ON_1 STARTING_ON_2 "</status></cib>";
+	char error[CIB_TEXT_SIZE];
+
+	(void)state;
+	return cib_of_text(text, strlen(text), &cib, error, sizeof(error));
+}
+
+static int cib_teardown(void **state)
+{
+	(void)state;
+	cib_free(cib);
+	return 0;
+}
 
 /* Frees them. should: the particulars of the only finding; NULL: there is none */
 static void finding_expect(struct cib_findings *f, enum cib_rule rule, const char *should)
@@ -43,7 +74,9 @@ static void between_nodes(void **state)
 		{ BESIDE_A(NODE("b", LOCAL, SETTLED) "," NODE("c", LOCAL, SETTLED)),
 		  OPENS " is local on b, c, but clustered on a" },
 		{ BESIDE_A(NODE("b", ALL ",'passdb.tdb'", SETTLED)), NULL },
+		{ BESIDE_A(WITH_NODEID(1)), OPENS " is local on b, but clustered on a" },
 		/* smbd is still starting */
+		{ BESIDE_A(WITH_NODEID(2)), NULL },
 		{ BESIDE_A(NODE("b", LOCAL, "'is_active':true," SMBD(4999))), NULL },
 		{ BESIDE_A(NODE("b", LOCAL, "'is_active':false," SMBD(5000))), NULL },
 		{ BESIDE_A(NODE("b", LOCAL, SETTLED ",'clients':{'attaching':1}")), NULL },
@@ -59,7 +92,7 @@ static void between_nodes(void **state)
 		struct cib_findings f = { 0 };
 
 		assert_non_null(statuses);
-		check_databases_agree(statuses, &f);
+		check_databases_agree(cib, statuses, &f);
 		finding_expect(&f, CIB_RULE_DATABASES_DIFFER, rows[i].found);
 		json_object_put(statuses);
 	}
@@ -72,6 +105,7 @@ static void against_smb_conf(void **state)
 	} rows[] = {
 		{ "[global]\n", NODE("a", ALL, SETTLED), NULL },
 		{ "[global]\n", NODE("a", LOCAL, SETTLED), OPENS " is still local" },
+		{ "[global]\n", WITH_NODEID(2), NULL },
 		{ "[global]\n", "null", NULL },
 		{ "[global]\n\tctdb:" OPENS " = no\n", NODE("a", LOCAL, SETTLED), NULL },
 		{ "[global]\n\tctdb:" OPENS " = no\n", NODE("a", ALL, SETTLED),
@@ -85,7 +119,7 @@ static void against_smb_conf(void **state)
 		struct smb_conf conf;
 
 		assert_int_equal(smb_conf_parse(strdup(rows[i].conf), &conf), 0);
-		check_databases_in_force(&conf, status, 1, &f);
+		check_databases_in_force(cib, &conf, status, 1, &f);
 		finding_expect(&f, CIB_RULE_SMBD_NOT_RESTARTED, rows[i].found);
 		smb_conf_free(&conf);
 		json_object_put(status);
@@ -97,5 +131,5 @@ int main(void)
 	const struct CMUnitTest tests[] = { cmocka_unit_test(between_nodes),
 					    cmocka_unit_test(against_smb_conf) };
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, cib_setup, cib_teardown);
 }

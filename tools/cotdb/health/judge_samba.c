@@ -178,6 +178,13 @@ void judge_samba(struct judge *j)
 	disabled_addresses_judge(j);
 }
 
+/* No resource starts it on that node, and the node has no domain that would need it */
+static bool winbindd_is_unused(const struct node *n)
+{
+	return service_of(n, "winbindd") == SERVICE_DOWN && n->cib != NULL &&
+	       field(n->cib, "winbindd") == NULL && field(n->serving, "domain") == NULL;
+}
+
 void node_samba_add(json *to, const struct judge *j, const struct node *n)
 {
 	static const char *const names[] = { NULL, "down", "suspended", "up" };
@@ -197,7 +204,8 @@ void node_samba_add(json *to, const struct judge *j, const struct node *n)
 	add_text(to, "samba_version",
 		 smbd != SERVICE_DOWN ? field_text(n->status, "samba.version", NULL) : NULL);
 	add_text(to, "smbd", names[smbd]);
-	add_text(to, "winbindd", names[service_of(n, "winbindd")]);
+	add_text(to, "winbindd",
+		 winbindd_is_unused(n) ? "unused" : names[service_of(n, "winbindd")]);
 	json_object_object_add(to, "addresses", addresses);
 	if (field(n->status, "samba.connections") != NULL || !node_has_clients(n))
 		add_number(to, "smb_connections", field_number(n->status, "samba.connections", 0));

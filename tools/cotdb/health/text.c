@@ -126,7 +126,7 @@ static void heading_add(struct table *t, const char *const *titles, size_t n)
 
 static void service_add(struct table *t, json *node, const char *program)
 {
-	table_add(t, field_text(node, program, "?"));
+	table_add(t, field_is(node, program, "unused") ? "-" : field_text(node, program, "?"));
 	if (field_is(node, program, "suspended"))
 		table_colour(t, COLOUR_BAD);
 }
