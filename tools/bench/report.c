@@ -63,7 +63,12 @@ static void print_text(const struct bench_result *r)
 		printf("fairness over the nodes: %.3f\ncalls: %" PRIu64 ", misses: %" PRIu64
 		       ", calls during the longest wait: %" PRIu64 "\n",
 		       r->fairness, r->calls, r->misses, r->longest_calls);
-	if (r->has_counter)
+	/* A lost client's increments are in the records, but in no report */
+	if (r->has_counter && r->is_ok && r->counter != r->increments)
+		printf("check: ok, the records have all %" PRIu64
+		       " increments of the clients that ran to the end\n",
+		       r->increments);
+	else if (r->has_counter)
 		printf("check: %s, the records count %" PRIu64 ", increments made: %" PRIu64 "\n",
 		       r->is_ok ? "ok" : "FAILED", r->counter, r->increments);
 	else
