@@ -20,6 +20,7 @@
 #include "daemon/files/checksum.h"
 #include "daemon/files/small_commit.h"
 #include "daemon/files/store_judge.h"
+#include "tests/unit/not_run.h"
 
 enum { KEYS = 60, CHANGED_MAX = 5, VALUE_MAX = 1500, COMMITS = 1500, CHAINS = 13 };
 
@@ -165,7 +166,7 @@ static void a_file_with_mutexes_is_left_to_libtdb(void **state)
 {
 	(void)state;
 	if (!tdb_runtime_check_for_robust_mutexes())
-		skip();
+		not_run("it needs robust mutexes");
 	begin(1, TDB_MUTEX_LOCKING);
 	assert_false(commit());
 	assert_twins();

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""admin.py: a sandbox as the pages describe a cluster, and an admin who types what they say.
+"""typist.py: a sandbox as the pages describe a cluster, and an admin who types what they say.
 
 The hosts have the pages' names and, but for the network, their addresses. A command is run as it stands in the page, in
 the node that its prompt names, and has to succeed. What cannot be done in a sandbox is in STAND_INS, with what is done
