@@ -10,15 +10,16 @@ from base import HERE, SELF, until
 
 
 class Client:
-    """A client that copies files, is idle, or holds a file with a persistent handle, until end()."""
+    """A client that copies files, is idle, holds a file with a persistent handle, or appends to one, until end()."""
 
     def __init__(self, conf: str, address: str, is_idle: bool = False, share: str = smbd.SHARE,
-                 holds: bool = False) -> None:
+                 holds: bool = False, appends_to: str = "") -> None:
         self.events: list[tuple[float, str]] = []       # (time.time(), what it said)
-        self.works = "wrote" if holds else "looked" if is_idle else "copied"
+        self.works = "wrote" if holds or appends_to else "looked" if is_idle else "copied"
         self.proc = subprocess.Popen(
             [*SELF, "client", "/usr/bin/python3", "-EB", HERE + "/smb_client.py", "--conf", conf, "--user",
-             smbd.CREDENTIALS, *["--idle"] * is_idle, *["--hold"] * holds, f"//{address}/{share}"],
+             smbd.CREDENTIALS, *["--idle"] * is_idle, *["--hold"] * holds, "--append", appends_to,
+             f"//{address}/{share}"],
             stdin=-1, stdout=-1, text=True)
         self.reader = threading.Thread(target=self.read, daemon=True)
         self.reader.start()

@@ -5,34 +5,16 @@ the addresses, another one is idle, and the address moves: its node dies, or an 
 Where Samba has persistent handles, a third client keeps an open, locked file through the power loss."""
 from __future__ import annotations      # Debian 11 has Python 3.9
 
-import os
 import time
 
 import cluster, daemon, smbd
-from base import SANDBOX, die, find, load_conf, request, stamp, until
+from base import die, find, load_conf, request, stamp, until
 from clients import Client
-from demo import heading, say, seconds, type_in
+from demo_share import set_up
 from moves import ADDRESS, PAUSE, RESOURCE, STEPS, drop_tickles, watch
+from narration import heading, must_type, say, seconds, type_in
 
 PATIENCE = 30       # seconds until a client has to work again
-
-
-def must_type(name: str, *argv: str) -> None:
-    if type_in(name, *argv, timeout=400):
-        die(f"{argv[0]} has failed")
-
-
-def set_up() -> None:
-    nodes = request("status")
-    for node in nodes:
-        smbd.sh(node, "rm /etc/samba/smb.conf")     # the sandbox's own has shares
-    daemon.configure(smbd.crm_filesystem(), nodes[0])
-    smbd.sh(nodes[0], "crm_resource --wait")
-    for node in nodes[1:]:
-        must_type(node["name"], "cotdb", "setup", "--local", "--yes")
-    must_type("node1", "cotdb", "setup", "--name", "FILES", "--share", f"{smbd.SHARE}=/clusterfs/{smbd.SHARE}",
-              "--address", ",".join(smbd.ADDRESSES), "--yes")
-    cluster.daemon_is_configured()
 
 
 def adapt() -> None:
@@ -48,14 +30,7 @@ def adapt() -> None:
     must_type("node1", "crm_resource", "--wait")
 
 
-def configure():
-    heading("cotdb setup")
-    say("Pacemaker binds a directory of this machine to /clusterfs, which all nodes share; in a real cluster\n"
-        "it mounts GFS2, CephFS, ... These nodes have no sshd, so the others first prepare themselves.")
-    set_up()
-    adapt()
-    say(f"A user, once for all nodes (password: {smbd.PASSWORD}):")
-    type_in("node1", "sh", "-c", f"printf '{smbd.PASSWORD}\\n{smbd.PASSWORD}\\n' | smbpasswd -s -a {smbd.USER}")
+def show() -> None:
     smbd.all_serve(90)
     type_in("node1", "crm_mon", "-1")
     say("What one node writes to /clusterfs, the others have, and so has the share:")
@@ -183,7 +158,8 @@ def minus(a, b):
     return None if a is None or b is None else a - b
 
 
-TRY_NEXT = f"""  sudo tools/sandbox client smbclient -U {smbd.CREDENTIALS} //{smbd.ADDRESSES[0]}/{smbd.SHARE}
+TRY_NEXT = f"""What to try next:
+  sudo tools/sandbox client smbclient -U {smbd.CREDENTIALS} //{smbd.ADDRESSES[0]}/{smbd.SHARE}
   sudo tools/sandbox exec node1 smbstatus
   sudo tools/sandbox exec node2 net conf list
   sudo tools/sandbox exec node1 pkill -9 smbd             # Pacemaker starts it again
@@ -193,15 +169,14 @@ TRY_NEXT = f"""  sudo tools/sandbox client smbclient -U {smbd.CREDENTIALS} //{sm
 
 def steps(with_tickles: bool) -> str:
     """After `up --bare --samba`; what to try next."""
-    configure()
+    conf = set_up(",".join(smbd.ADDRESSES))
+    adapt()
+    show()
     if not with_tickles:
         heading("Without tickles")
         say("From now on the clients' network drops the ACKs by which the node that gets an address makes\n"
             f"its clients connect again. They have to notice by themselves; each is given {PATIENCE} s for that.")
         drop_tickles()
-    folder = SANDBOX + "/client"
-    os.makedirs(folder, exist_ok=True)
-    conf = smbd.write_client(folder)
     copy_and_move(conf)
     lose_power_with_open_file(conf)
     return TRY_NEXT

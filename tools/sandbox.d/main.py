@@ -32,9 +32,12 @@
                             start the daemon on a cluster made with --bare --install
   sandbox install NODE DIR  have the cotdb that is installed below DIR in NODE, where its daemon is
                             stopped (crm node standby): so releases meet in one cluster
-  sandbox demo [--samba [--no-tickles]] [--down]
-                            the tour: start, work, a node killed, fenced, back; --samba: of smbd on
-                            cotdb, with addresses that move; --down: and the end
+  sandbox demo [--database | --samba [--no-tickles]] [--down]
+                            make a file server with `cotdb setup`, and show what its clients keep
+                            through a node's power loss and a balance of the addresses
+      --database              instead: cotdb without Samba; records move, and a node is killed
+      --samba                 instead: the time of each step of a failover, and persistent handles
+      --down                  end the cluster afterwards
       --no-tickles            for comparison: the clients' network drops the ACKs by which cotdb makes
                               them reconnect; the idle client is given up after 30 s each time
   sandbox status            nodes: state, boots, memory, CPU time used, daemon, cut peers

@@ -11,7 +11,7 @@ from collections.abc import Callable
 import smbd
 from base import SANDBOX, SELF, find, request, until
 from clients import Client
-from demo import first_after
+from timeline import first_after
 
 ADDRESS, RESOURCE = smbd.ADDRESSES[0], "p_ip1"
 STEPS = {"noticed": "corosync has noticed that the node is lost",

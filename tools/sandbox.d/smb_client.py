@@ -2,17 +2,18 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """smb_client.py - an SMB client that stays connected, and says when it was not
 
-  smb_client.py --conf FILE --user NAME%PASSWORD [--kib N | --idle | --hold] //ADDRESS/SHARE
+  smb_client.py --conf FILE --user NAME%PASSWORD [--kib N | --idle | --hold | --append NAME] //ADDRESS/SHARE
 
 Copies a file of N KiB (256) to the share, reads it back and compares it; then the next one. With --idle it is
 connected and does nothing, as somebody's desktop over lunch: it sends no keepalives, and learns only by TCP that its
 connection is gone. Then it makes a new one and looks at the share. With --hold it opens
-the file "ledger" once, with a persistent handle and without sharing, locks it, and appends numbered lines.
+the file "ledger" once, with a persistent handle and without sharing, locks it, and appends numbered lines. With
+--append it does that with Samba's library and a plain handle, and opens the file again on each new connection.
 
 Each line that it prints is what has happened, with the time: connected; copied (a file, compared); looked (--idle: an
 answer over a new connection); lost REASON; refused REASON (until its next line); differs NAME (a file is not what was
-written); with --hold: wrote (a line), and what holder.py reports. When its input ends, it reads the files or lines once
-more, prints "ended N" (how many those were), and ends."""
+written); with --hold: wrote (a line), and what holder.py reports; with --append: opened, wrote. When its input ends, it
+reads the files or the ledger once more, prints "ended N" (how many files or lines it has), and ends."""
 from __future__ import annotations      # Debian 11 has Python 3.9
 
 import argparse
@@ -32,6 +33,7 @@ FILES = 50              # that are written in turn
 ANSWER_S = 60           # as Windows has it
 TRY_S = 0.2             # for one SYN: TCP itself would repeat it after 1, 3 and 7 s
 LEDGER, LINE, LINE_S = "ledger", b"%07d\n", 0.05
+WRITE_DATA, OPEN_IF = 2, 3      # [MS-SMB2] 2.2.13
 
 
 def say(what: str, last: list[str] = []) -> None:
@@ -129,6 +131,24 @@ def hold(holder: Holder) -> int:
     return count
 
 
+def append(link: Link, name: str) -> int:
+    """How many lines it has written"""
+    count = 0
+
+    def open_and_write(conn: Conn) -> None:
+        nonlocal count
+        handle = conn.create(name, DesiredAccess=WRITE_DATA, ShareAccess=smb3.SHARE_NONE, CreateDisposition=OPEN_IF)
+        say("opened")
+        while not select.select([sys.stdin], [], [], LINE_S)[0]:
+            conn.write(handle, LINE % count, count * len(LINE % 0))
+            count += 1
+            say("wrote")
+        conn.close(handle)
+
+    link.ask(open_and_write, is_over)
+    return count
+
+
 def main() -> None:
     a = argparse.ArgumentParser(usage=__doc__)
     a.add_argument("--conf", required=True)
@@ -136,6 +156,7 @@ def main() -> None:
     a.add_argument("--kib", type=int, default=256)
     a.add_argument("--idle", action="store_true")
     a.add_argument("--hold", action="store_true")
+    a.add_argument("--append")
     a.add_argument("unc")
     args = a.parse_args()
     host, share = args.unc.strip("/").split("/")
@@ -146,6 +167,8 @@ def main() -> None:
             sys.exit(f"{LEDGER}: {e}")
     link = Link(lambda: dial(args.conf, args.user, host, share),
                 lambda error: say(f"{'refused' if is_in_use(error) else 'lost'} {error.args[1]}"), 0.01)
+    if args.append:
+        return say(f"ended {append(link, args.append)}")
     say(f"ended {idle(link, host) if args.idle else copy(link, args.kib << 10)}")
 
 
