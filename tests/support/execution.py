@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """execution.py: runs one test in a cgroup of its own, which counts its processor time and ends what it leaves behind.
-`tests/run --help` says what a test may rely on."""
+tests/README says what a test may rely on."""
 import contextlib
 import glob
 import os

@@ -1,15 +1,15 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """tests/run - run cotdb's tests
 
-  sudo tests/run              unit tests with sanitizers, linters, the simulator and some real clusters
-  sudo tests/run --full       also most other quick tests, as CI does; --rest runs only these
+  sudo tests/run              setup, failovers with SMB clients, and locks between nodes, on real clusters
+  sudo tests/run --full       also unit tests, linters and most quick tests, as CI does; --rest runs only these
   sudo tests/run --all        also long faults, upgrades, packages and virtual machines. It runs only the tests without
                               a result that still holds, and so continues an interrupted run.
   tests/run --verdict         builds, but runs no test: prints the verdict of --all
   sudo tests/run --soak TIME  new seeds, fuzzing, chaos and the admin's walk, for about that long: 90s, 45m or 8h.
                               Beside them chaos/ageing takes all of that time; it needs 30m for a verdict.
   sudo tests/run NAME...      these; NAME is a test, or a directory of them, as --list prints them. 'NAME FUNCTION' is
-                              one function of a test.
+                              one function of a test. A path such as tests/system/samba/test_kept.py will do, too.
   tests/run --list            their names, the option that a test needs, and how long each tier should take
   tests/run --record          writes the wall and CPU seconds of each test's last pass into tests/times
   --allow-not-run             a test that cannot run on this machine does not fail the run
@@ -29,22 +29,6 @@ What stays on the machine, and may be deleted when no test runs:
   the logs, in the directory that is printed first ($TESTS_LOGS, or a new one in $TMPDIR)
   build-RELEASE/ and 2 GB or more in /var/cache/cotdb-tests ($COTDB_ROOTS), if another Debian was
   needed: for --release, debian/... and packages/...
-
-A new test is a function in a file test_NAME.py, with the fixtures of tests/conftest.py and the markers of
-tests/pytest.ini. Its name is DIRECTORY/NAME. tests/support/selection.py lists those that run without an option, and
-the quick ones that only --all runs.
-
-Executables are tests, too: DIRECTORY/run is the test DIRECTORY; DIRECTORY/test-NAME is DIRECTORY/NAME, and so are
-long-NAME, for --all, and soak-NAME. One passes by exit code 0, and has not run by 77 (its last line says why). It may
-take 300 s, or what a line "# seconds: N" in it says.
-
-Each test is a process of its own. It prints "retried: WHAT" for whatever it tries again. Its environment has:
-  TMPDIR                      its own, and deleted afterwards
-  SANDBOX_DIR                 its own; a sandbox that it leaves is stopped, and the logs are kept if it has failed
-  SANDBOX_INST                cotdb, installed
-  SANDBOX_BUILD, COTDB_BUILD  the build directory
-  SOAK_SECONDS                its share of --soak, which it may take on top of its limit
-  TESTS_LOGS                  the directory of the logs
 """
 import argparse
 import concurrent.futures
@@ -86,7 +70,7 @@ def duration(text):
 
 def parse(args):
     p = argparse.ArgumentParser(prog="tests/run", add_help=False, allow_abbrev=False)
-    p.add_argument("names", nargs="*")
+    p.add_argument("names", nargs="*", type=selection.name_of)
     tiers = p.add_mutually_exclusive_group()
     for tier in "full", "rest", "all":
         tiers.add_argument("--" + tier, dest="tier", action="store_const", const=tier)
@@ -95,7 +79,7 @@ def parse(args):
     for flag in "--allow-not-run", "--list", "--record", "--stop", "--help":
         p.add_argument(flag, action="store_true")
     p.add_argument("--release")
-    p.add_argument("--without", action="append", default=[])
+    p.add_argument("--without", action="append", default=[], type=selection.name_of)
     p.add_argument("--times", type=int, default=1)
     p.add_argument("--jobs", type=int, default=0)
     ask = p.parse_intermixed_args(args)

@@ -12,10 +12,9 @@ from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2]
 PYTEST = ["env", "PYTEST_DISABLE_PLUGIN_AUTOLOAD=1", "/usr/bin/python3", "-EsB", "-m", "pytest", "--no-header"]
-# The tier of README's command. An entry may be a whole directory.
-SHORT = """unit/ lint sim support/ docs/pages docs/tables
-    agent/agent cluster/kill-node cluster/two-nodes cluster/cold-start cluster/cut cluster/cli cluster/records
-    ctdb/persistent ctdb/samba samba/serve""".split()
+# The tier of README's command: the product as its users meet it. These need nothing built but the product.
+SHORT = """docs/demo samba/setup samba/serve samba/verify samba/kept samba/moves samba/no-quorum samba/torture
+    agent/agent cluster/kill-node cluster/two-nodes cluster/cold-start cluster/cut ctdb/persistent""".split()
 # Quick tests that CI leaves to --all, to save time. No test for lost data, passed locks or access belongs here.
 NOT_IN_CI = """agent/cib-failover agent/other-nodes agent/smbd-conf agent/smbd-upgrade bench/ring chaos/ageing-check
     cluster/bench cluster/cold-start-cut cluster/cpg-mixed cluster/five-nodes cluster/ipv6 cluster/lock-down
@@ -48,8 +47,7 @@ class Test:
     @property
     def tier(self) -> str:
         """The first one that has it"""
-        is_short = self.title in SHORT or self.title.partition("/")[0] + "/" in SHORT
-        quick = "short" if is_short else "all" if self.title in NOT_IN_CI else "full"
+        quick = "short" if self.title in SHORT else "all" if self.title in NOT_IN_CI else "full"
         return {"long": "all", "soak": "soak"}.get(self.kind, quick)
 
 
@@ -57,6 +55,14 @@ def title_of(path: str) -> str:
     """DIRECTORY/NAME. All functions of test_NAME.py have the same."""
     file = Path(path)
     return "/".join([file.parent.name, *file.stem.replace("_", "-").split("-", 1)[1:]])
+
+
+def name_of(word: str) -> str:
+    """The name for the path of a test, which may end in ::FUNCTION, or of a directory of tests. Other words stay."""
+    path, _, function = word.partition("::")
+    if re.search(r"\btests/.+/(run|(test|long|soak)[-_][^/]+)$", path):
+        return f"{title_of(path)} {function}".strip()
+    return Path(path).name if "tests/" in path and os.path.isdir(path) else word
 
 
 def is_in(title: str, names) -> bool:

@@ -67,6 +67,17 @@ def test_tiers_and_outcomes(tree):
     assert code == 1 and "it broke\n" in output and output.endswith("some/bad: exit code 3\n0 passed, 2 failed\n")
 
 
+def test_paths(tree, monkeypatch):
+    for path in "system/some/test-one", "system/some/long-two", "other/run":
+        tree.script(path)
+    tree.put("tests/more/test_it.py", "def test_good(): pass\ndef test_bad(): assert False\n")
+    monkeypatch.chdir(tree.top)
+    assert tree.run("./tests/system/some/test-one", f"{tree.top}/tests/other/run")[2] == {"test-one", "run"}
+    assert tree.run("tests/system/some/", "--without=tests/system/some/test-one")[2] == {"long-two"}
+    assert tree.run("tests/more/test_it.py::test_good")[1].endswith("\n1 passed, 0 failed\n")
+    assert tree.run("tests/system/some/helper.py")[0] == 1
+
+
 def test_functions(tree):
     tree.put("tests/some/test_it.py", """import os, pytest
 def test_good(): pass
