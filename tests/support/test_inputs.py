@@ -65,7 +65,7 @@ def test_what_a_test_names():
     assert found.noted(block) == inputs(("doc/by-hand.md", "\nText.\n")).noted(block) \
         != inputs(("doc/by-hand.md", "\n    [share]\n")).noted(block)
     titles = {test.title for test in selection.find()}
-    assert [name for name in selection.SHORT if name[-1] != "/" and name not in titles] == []
+    assert [name for name in selection.SHORT if name not in titles] == []
 
 
 def test_packages_count_with_what_they_need():

@@ -37,7 +37,7 @@ BEGIN = time.monotonic()
 # Neither sorted nor by its number does a name come where the id does
 NAMES = ("fs20 fs3 fs11 store.b fs1 archive fs02 nas-7 fs100 backup fs9 fs31 Gamma fs8 alpha fs17").split()
 PATIENCE = 3    # the bounds of waits are those of an idle machine; a busy one may take this many times as long
-DIED = range(124, 193)      # exit codes of timeout(1), and the shell's for a program that cannot start or gets a signal
+DIED = range(124, 160)      # exit codes of timeout(1), and the shell's for a program that cannot start or gets a signal
 
 
 def lock_on_host():

@@ -146,6 +146,7 @@ class Lab(Cluster):
         with contextlib.ExitStack() as away:
             self.drop(away, "--syn")
             pids = ",".join(re.findall(r"pid=(\d+)", self.connections()))
+            assert pids, "the clients have smbds"
             self.on_clients(f"ss -K dst {OWN}")
             self.wait("their smbds have ended", lambda: self.fails(self.own, f"ps -p {pids}"), 20, 0.2)
             self.step("meanwhile")
