@@ -130,6 +130,16 @@ static bool has_joined(const struct cib *cib)
 	return false;
 }
 
+/* A node that has not appeared since the cluster started is unclean, and Pacemaker starts nothing until it is fenced
+ * (handle_startup_fencing() of its scheduler). A veto may mean that it is not going to be. */
+static enum cib_presence presence_of(const struct cib *cib, const struct cib_node *node)
+{
+	if (node->state == NULL && has_joined(cib) && cib_cluster_vetoes(cib) == 0 &&
+	    cib_node_vetoes(cib, cib_node_id(node)) == 0)
+		return CIB_NODE_LOST;
+	return cib_node_presence(node);
+}
+
 static json *node_json(const struct cib *cib, const struct cib_node *node)
 {
 	static const char *const states[] = { [CIB_NODE_ONLINE] = "online",
@@ -142,7 +152,7 @@ static json *node_json(const struct cib *cib, const struct cib_node *node)
 	cib_standby(cib, cib_node_id(node), time(NULL), &standby);
 	add_number(to, "pnn", cib_node_id(node) - 1);
 	add_text(to, "name", node->name);
-	add_text(to, "state", states[cib_node_presence(node)]);
+	add_text(to, "state", states[presence_of(cib, node)]);
 	add_bool(to, "is_voter", cib_keeps_cotdb_off(cib, node->name));
 	add_bool(to, "is_standby", standby.is != STANDBY_OFF);
 	add_bool(to, "is_banned", standby.is == STANDBY_BANNED);

@@ -1,0 +1,32 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""After a power loss one node stays dead, and so does its fencing device. Health says what the others wait for, and the
+manual's two confirmations start them."""
+import json
+
+import pytest
+
+
+def awaited(c):
+    """The nodes whose fencing health is waiting for"""
+    problems = json.loads(c.run(1, "cotdb health --json").stdout)["problems"]
+    return [name for problem in problems if problem["name"] in ("fencing-pending", "fencing-failed")
+            for name in problem["nodes"]]
+
+
+@pytest.mark.long
+def test_fencing_fails(cluster):
+    c = cluster(3, "--token", "3000")
+    c.power_loss(1, 2, 3)
+    c.sandbox("fencing", "fails")
+    for node in "node1", "node2":
+        c.sandbox("start", node)
+    c.wait("Pacemaker has failed to fence node3", lambda: "Failed Fencing" in c.run(1, "crm_mon -1").stdout, 60, 1)
+    c.wait("health names it", lambda: awaited(c) == [c.name(3)], 10, 1)
+    assert c.daemon(1) is None
+
+    c.sh(1, f"stonith_admin --confirm {c.name(3)}")
+    c.wait("cotdb has started, and waits for it too", lambda: c.daemon(1) and awaited(c) == [c.name(3)], 60, 1)
+    assert not c.active(1, 2)
+    c.sh(1, f"stonith_admin --confirm {c.name(3)}")
+    c.wait_active(1, 2)
+    c.expect_moves(1, 2)
