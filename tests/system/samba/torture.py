@@ -40,6 +40,7 @@ FLAPPING = {
 DEPEND_ON_CLOCK = {
     "base.delete.deltest21": "gives smbd 0.2 s to notice a disconnect and delete the file",
     "smb2.session.bind2": "gives smbd 0.5 s to notice a disconnect and close the file",
+    "smb2.dir.fixed": "gives smbd one login's time to notice a disconnect and delete the directory of smb2.dir.find",
     "smb2.lease.multibreak": "gives two breaks 0.25 s to arrive",
     "smb2.oplock.levelii501": "orders two opens and the answer to a break by timers of 0.2 and 0.5 s",
     **{f"raw.oplock.{test}": "gives the break of a level II oplock, for which smbd does not wait, 0.1 s to arrive"
