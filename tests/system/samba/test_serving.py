@@ -208,6 +208,7 @@ def test_disks_that_give_up(begin):
 def test_facts(begin):
     c = begin(2)
     c.wait("the users are known", lambda: facts(c, 2).get("users") == {"smbuser": 5000}, 30, 0.5)
+    c.wait("and the SID, which needs the name from smb.conf", lambda: facts(c, 2)["sid"], 30, 0.5)
     one, two = facts(c, 1), facts(c, 2)
     assert one["settings"] == two["settings"] and one["settings"]["netbios name"] == "CLUSTER"
     assert two["sid"] == c.sh(1, "net getlocalsid").split()[-1]
