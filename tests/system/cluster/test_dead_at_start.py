@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """After a power loss one node stays dead, and so does its fencing device. Health says what the others wait for, and the
-manual's two confirmations start them."""
+manual's confirmations start them: two for a server, and one for a voter."""
 import json
 
 import pytest
@@ -13,9 +13,7 @@ def awaited(c):
             for name in problem["nodes"]]
 
 
-@pytest.mark.long
-def test_fencing_fails(cluster):
-    c = cluster(3, "--token", "3000")
+def start_without_node3(c):
     c.power_loss(1, 2, 3)
     c.sandbox("fencing", "fails")
     for node in "node1", "node2":
@@ -24,9 +22,27 @@ def test_fencing_fails(cluster):
     c.wait("health names it", lambda: awaited(c) == [c.name(3)], 10, 1)
     assert c.daemon(1) is None
 
+
+@pytest.mark.long
+def test_fencing_fails(cluster):
+    c = cluster(3, "--token", "3000")
+    start_without_node3(c)
     c.sh(1, f"stonith_admin --confirm {c.name(3)}")
     c.wait("cotdb has started, and waits for it too", lambda: c.daemon(1) and awaited(c) == [c.name(3)], 60, 1)
     assert not c.active(1, 2)
     c.sh(1, f"stonith_admin --confirm {c.name(3)}")
     c.wait_active(1, 2)
+    c.expect_moves(1, 2)
+
+
+@pytest.mark.long
+def test_fencing_of_a_voter_fails(cluster):
+    c = cluster(3, "--token", "3000")
+    c.change(f"""cibadmin --create -o constraints -X '<rsc_location id="l_voter" rsc-pattern="^c_" node="{c.name(3)}" \
+             score="-INFINITY" resource-discovery="never"/>'""", wait=True)
+    c.wait_active(1, 2)
+    start_without_node3(c)
+    c.sh(1, f"stonith_admin --confirm {c.name(3)}")
+    c.wait_active(1, 2)
+    assert awaited(c) == []
     c.expect_moves(1, 2)

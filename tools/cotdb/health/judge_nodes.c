@@ -231,8 +231,9 @@ static void links_judge(struct judge *j, const struct node *sender)
 	}
 }
 
-/* Judges by corosync and Pacemaker when there is no answer from the engine */
-static void without_engine_judge(struct judge *j)
+/* Judges by corosync and Pacemaker when there is no answer from the engine. cotdb does not wait for a lost voter, but
+ * Pacemaker starts nothing until every lost node is fenced, so a voter counts while no node serves. */
+static void without_engine_judge(struct judge *j, bool has_clients)
 {
 	bool is_quorate = field_bool(j->facts, "corosync.is_quorate", true), has_self = false;
 	bool hangs = own_engine_hangs(j->facts);
@@ -241,7 +242,8 @@ static void without_engine_judge(struct judge *j)
 		has_self |= n->is_self;
 		if (n->is_self && !is_quorate)
 			problem_add(j, PROBLEM_NO_QUORUM, (struct instance){ .node = n->name });
-		if (n->state == NODE_LOST && is_quorate && !field_bool(n->cib, "is_voter", false))
+		if (n->state == NODE_LOST && is_quorate &&
+		    !(has_clients && field_bool(n->cib, "is_voter", false)))
 			problem_add(j, PROBLEM_FENCING_PENDING,
 				    (struct instance){ .node = n->name, .word = n->name });
 	}
@@ -276,7 +278,7 @@ void judge_nodes(struct judge *j)
 		links_judge(j, n);
 	}
 	if (j->own == NULL)
-		without_engine_judge(j);
+		without_engine_judge(j, has_clients);
 	if (has_clients || field(j->facts, "pacemaker") == NULL)
 		return;
 	if (j->own == NULL && field_bool(j->facts, "pacemaker.is_joining", false))
