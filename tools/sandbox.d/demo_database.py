@@ -89,23 +89,24 @@ class Ring:
             elif text.strip():
                 say(text)
 
-    def end(self) -> tuple[int | None, bool]:
-        """Waits for the result, and prints it. Returns the longest time without progress in ms, and whether the records
-        hold what was counted."""
+    def end(self) -> int | None:
+        """Waits for the result, and prints it. Returns the longest time without progress in ms. The demo ends unless
+        the records hold what was counted."""
         text = "".join(self.clients[0].stdout or ())
         codes = [client.wait(60) for client in self.clients]
         self.reader.join(10)
         say(text)
+        if codes[0] != 0:
+            die("the ring has failed, or the records do not hold what the clients counted")
         gap = re.search(r"longest gap without progress: (\d+) ms", text)
-        return int(gap[1]) if gap else None, codes[0] == 0
+        return int(gap[1]) if gap else None
 
 
 def work() -> None:
     heading("Records go round")
     say("Each client locks the same record in turn, adds one to it, and passes a token on; so the\n"
         "record moves to another node with every step.")
-    if not Ring(5).end()[1]:
-        die("the ring failed")
+    Ring(5).end()
 
 
 # ---- a node dies ---------------------------------------------------------------------------------
@@ -137,7 +138,7 @@ def dead_and_back() -> None:
     cluster.wait([VICTIM], 60, 2)
     say(f"{stamp()}  {VICTIM} was started again and is active; its client joins")
     ring.join(VICTIM)
-    gap_ms, is_right = ring.end()
+    gap_ms = ring.end()
     heading("What that took")
     say(f"power off                                      0.00 s\n"
         f"corosync has noticed (its token is 1 s)       {seconds(detected)}\n"
@@ -150,8 +151,6 @@ def dead_and_back() -> None:
             "of a node that lived was lost.")
     type_in("node1", "stonith_admin", "--history", VICTIM, "-V")
     type_in("node3", "cotdb", "status")
-    if not is_right:
-        die("the records do not hold what the clients counted")
 
 
 TRY_NEXT = """What to try next:

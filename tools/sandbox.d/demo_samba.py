@@ -71,9 +71,9 @@ def lose_power(copier, idle):
 
 def rival_is_refused(name: str) -> None:
     say("Another client tries to read that file:")
-    if not type_in(name, "smbclient", "-U", smbd.CREDENTIALS, f"//127.0.0.1/{smbd.SHARE}", "-c",
-                   "get ledger /dev/null"):
-        die("another client has got the file")
+    done = type_in(name, "smbclient", "-U", smbd.CREDENTIALS, f"//127.0.0.1/{smbd.SHARE}", "-c", "get ledger /dev/null")
+    if "NT_STATUS_SHARING_VIOLATION" not in done.stdout:
+        die("the other client has not been refused with a sharing violation")
 
 
 def lose_power_with_open_file(conf: str) -> None:

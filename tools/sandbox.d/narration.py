@@ -4,6 +4,7 @@ from __future__ import annotations      # Debian 11 has Python 3.9
 
 import re
 import shlex
+import subprocess
 import textwrap
 
 from base import die, find, request, run_in
@@ -27,9 +28,8 @@ def node(name: str) -> dict:
     return find(request("status"), name) or die(f"there is no {name}")
 
 
-def type_in(name: str, *argv: str, last_lines: int = 0) -> int:
-    """Runs a command in a node, shows it with its output, and returns its exit code. last_lines: shows only so many,
-    unless it fails."""
+def type_in(name: str, *argv: str, last_lines: int = 0) -> subprocess.CompletedProcess[str]:
+    """Runs a command in a node, and shows it with its output. last_lines: shows only so many, unless it fails."""
     say(f"{name}# {shlex.join(argv)}")
     done = run_in(node(name), *argv, timeout=COMMAND_S)
     lines = re.sub("\x1b\\[[0-9;]*m", "", done.stdout + done.stderr).rstrip().splitlines()
@@ -37,9 +37,9 @@ def type_in(name: str, *argv: str, last_lines: int = 0) -> int:
         lines = ["...", *lines[-last_lines:]]
     for line in lines:
         say("  " + line)
-    return done.returncode
+    return done
 
 
 def must_type(name: str, *argv: str, last_lines: int = 0) -> None:
-    if type_in(name, *argv, last_lines=last_lines):
+    if type_in(name, *argv, last_lines=last_lines).returncode:
         die(f"{argv[0]} has failed")

@@ -8,7 +8,7 @@ Copies a file of N KiB (256) to the share, reads it back and compares it; then t
 connected and does nothing, as somebody's desktop over lunch: it sends no keepalives, and learns only by TCP that its
 connection is gone. Then it makes a new one and looks at the share. With --hold it opens
 the file "ledger" once, with a persistent handle and without sharing, locks it, and appends numbered lines. With
---append it does that with Samba's library and a plain handle, and opens the file again on each new connection.
+--append it appends with Samba's library to a file that it opens without sharing, anew on each connection.
 
 Each line that it prints is what has happened, with the time: connected; copied (a file, compared); looked (--idle: an
 answer over a new connection); lost REASON; refused REASON (until its next line); differs NAME (a file is not what was
