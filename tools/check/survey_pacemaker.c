@@ -7,6 +7,7 @@
 #include <time.h>
 #include "daemon/cib/cib_xml.h"
 #include "lib/exit_reason.h"
+#include "lib/veto.h"
 
 #define SETUP_COMMAND	 "cotdb setup"
 #define SETUP_HOLD	 "cotdb-setup" /* a meta attribute of an smbd that setup has yet to start */
@@ -134,10 +135,12 @@ static bool has_joined(const struct cib *cib)
  * (handle_startup_fencing() of its scheduler). A veto may mean that it is not going to be. */
 static enum cib_presence presence_of(const struct cib *cib, const struct cib_node *node)
 {
-	if (node->state == NULL && has_joined(cib) && cib_cluster_vetoes(cib) == 0 &&
-	    cib_node_vetoes(cib, cib_node_id(node)) == 0)
-		return CIB_NODE_LOST;
-	return cib_node_presence(node);
+	uint16_t vetoes;
+
+	if (node->state != NULL || !has_joined(cib))
+		return cib_node_presence(node);
+	vetoes = cib_cluster_vetoes(cib) | cib_node_vetoes(cib, cib_node_id(node));
+	return veto_find(vetoes, false) == NULL ? CIB_NODE_LOST : CIB_NODE_OFFLINE;
 }
 
 static json *node_json(const struct cib *cib, const struct cib_node *node)

@@ -6,14 +6,18 @@ import json
 import pytest
 
 
+def problems(c):
+    return {problem["name"]: problem for problem in json.loads(c.run(1, "cotdb health --json").stdout)["problems"]}
+
+
 def awaited(c):
     """The nodes whose fencing health is waiting for"""
-    problems = json.loads(c.run(1, "cotdb health --json").stdout)["problems"]
-    return [name for problem in problems if problem["name"] in ("fencing-pending", "fencing-failed")
-            for name in problem["nodes"]]
+    return [node for name, problem in problems(c).items() if name in ("fencing-pending", "fencing-failed")
+            for node in problem["nodes"]]
 
 
 def start_without_node3(c):
+    """Up to the first confirmation, which is the fix that health prints"""
     c.power_loss(1, 2, 3)
     c.sandbox("fencing", "fails")
     for node in "node1", "node2":
@@ -21,13 +25,15 @@ def start_without_node3(c):
     c.wait("Pacemaker has failed to fence node3", lambda: "Failed Fencing" in c.run(1, "crm_mon -1").stdout, 60, 1)
     c.wait("health names it", lambda: awaited(c) == [c.name(3)], 10, 1)
     assert c.daemon(1) is None
+    found = problems(c)
+    assert "daemon-down" not in found
+    c.sh(1, found["fencing-pending"]["command"])
 
 
 @pytest.mark.long
 def test_fencing_fails(cluster):
     c = cluster(3, "--token", "3000")
     start_without_node3(c)
-    c.sh(1, f"stonith_admin --confirm {c.name(3)}")
     c.wait("cotdb has started, and waits for it too", lambda: c.daemon(1) and awaited(c) == [c.name(3)], 60, 1)
     assert not c.active(1, 2)
     c.sh(1, f"stonith_admin --confirm {c.name(3)}")
@@ -37,12 +43,13 @@ def test_fencing_fails(cluster):
 
 @pytest.mark.long
 def test_fencing_of_a_voter_fails(cluster):
+    """on-fail rules out only the fencing for a failure of cotdb, and not that of a missing node"""
     c = cluster(3, "--token", "3000")
+    c.set_monitor("p_cotdb", "on-fail", "block")
     c.change(f"""cibadmin --create -o constraints -X '<rsc_location id="l_voter" rsc-pattern="^c_" node="{c.name(3)}" \
              score="-INFINITY" resource-discovery="never"/>'""", wait=True)
     c.wait_active(1, 2)
     start_without_node3(c)
-    c.sh(1, f"stonith_admin --confirm {c.name(3)}")
     c.wait_active(1, 2)
     assert awaited(c) == []
     c.expect_moves(1, 2)

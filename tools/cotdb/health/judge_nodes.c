@@ -231,9 +231,30 @@ static void links_judge(struct judge *j, const struct node *sender)
 	}
 }
 
-/* Judges by corosync and Pacemaker when there is no answer from the engine. cotdb does not wait for a lost voter, but
+/* Like fencing_judge(), but by Pacemaker's word, when no engine answers. cotdb does not wait for a lost voter, but
  * Pacemaker starts nothing until every lost node is fenced, so a voter counts while no node serves. */
-static void without_engine_judge(struct judge *j, bool has_clients)
+static bool lost_nodes_judge(struct judge *j, bool has_clients)
+{
+	FOR_EACH_NODE (n, j) {
+		struct instance one = { .node = n->name, .word = n->name };
+
+		if (n->state != NODE_LOST || !field_bool(j->facts, "corosync.is_quorate", true) ||
+		    (has_clients && field_bool(n->cib, "is_voter", false)))
+			continue;
+		if (!has_clients) {
+			one.affected = "all users, because Pacemaker starts nothing until then";
+			one.advice =
+			    "bring the node back; or, if crm_mon shows that its fencing has "
+			    "failed, and only if you are sure that it is powered off";
+			one.command = problem_table[PROBLEM_FENCING_FAILED].command;
+		}
+		problem_add(j, PROBLEM_FENCING_PENDING, one);
+	}
+	return json_object_array_length(j->problems[PROBLEM_FENCING_PENDING]) > 0;
+}
+
+/* Judges this node when there is no answer from its engine */
+static void without_engine_judge(struct judge *j)
 {
 	bool is_quorate = field_bool(j->facts, "corosync.is_quorate", true), has_self = false;
 	bool hangs = own_engine_hangs(j->facts);
@@ -242,10 +263,6 @@ static void without_engine_judge(struct judge *j, bool has_clients)
 		has_self |= n->is_self;
 		if (n->is_self && !is_quorate)
 			problem_add(j, PROBLEM_NO_QUORUM, (struct instance){ .node = n->name });
-		if (n->state == NODE_LOST && is_quorate &&
-		    !(has_clients && field_bool(n->cib, "is_voter", false)))
-			problem_add(j, PROBLEM_FENCING_PENDING,
-				    (struct instance){ .node = n->name, .word = n->name });
 	}
 	if (!has_self)
 		problem_add(
@@ -268,17 +285,21 @@ static void cluster_down_judge(struct judge *j)
 
 void judge_nodes(struct judge *j)
 {
-	bool has_clients = false;
+	bool has_clients = false, is_start_held;
 
 	FOR_EACH_NODE (n, j)
 		has_clients |= node_has_clients(n);
-	j->awaits_fencing = fencing_judge(j);
+	j->awaits_fencing =
+	    fencing_judge(j) || (j->own == NULL && lost_nodes_judge(j, has_clients));
+	is_start_held = j->awaits_fencing && j->own == NULL && !has_clients;
 	FOR_EACH_NODE (n, j) {
-		node_judge(j, n);
+		/* While Pacemaker may not start it, a stopped daemon has no fault of its own */
+		if (n->state != NODE_STOPPED || !is_start_held)
+			node_judge(j, n);
 		links_judge(j, n);
 	}
 	if (j->own == NULL)
-		without_engine_judge(j, has_clients);
+		without_engine_judge(j);
 	if (has_clients || field(j->facts, "pacemaker") == NULL)
 		return;
 	if (j->own == NULL && field_bool(j->facts, "pacemaker.is_joining", false))
