@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <unistd.h>
 #include "lib/smbd/listen.h"
+#include "tests/unit/qemu.h"
 
 enum { OTHERS = 20, MAX = 8 };
 
@@ -68,6 +69,7 @@ static void test_in_use(void **state)
 	int clients[2];
 
 	(void)state;
+	not_with_qemu("/proc/net/tcp has the addresses in the host's byte order");
 	assert_int_equal(listen(server, 2), 0);
 	assert_int_equal(connections_at(&at, NULL), 0);
 	for (size_t i = 0; i < 2; i++) {
