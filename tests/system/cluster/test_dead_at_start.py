@@ -6,14 +6,14 @@ import json
 import pytest
 
 
-def problems(c):
-    return {problem["name"]: problem for problem in json.loads(c.run(1, "cotdb health --json").stdout)["problems"]}
+def problems(c, *names):
+    found = json.loads(c.run(1, "cotdb health --json").stdout)["problems"]
+    return [problem for problem in found if problem["name"] in names]
 
 
 def awaited(c):
     """The nodes whose fencing health is waiting for"""
-    return [node for name, problem in problems(c).items() if name in ("fencing-pending", "fencing-failed")
-            for node in problem["nodes"]]
+    return [node for problem in problems(c, "fencing-pending", "fencing-failed") for node in problem["nodes"]]
 
 
 def start_without_node3(c):
@@ -25,9 +25,9 @@ def start_without_node3(c):
     c.wait("Pacemaker has failed to fence node3", lambda: "Failed Fencing" in c.run(1, "crm_mon -1").stdout, 60, 1)
     c.wait("health names it", lambda: awaited(c) == [c.name(3)], 10, 1)
     assert c.daemon(1) is None
-    found = problems(c)
-    assert "daemon-down" not in found
-    c.sh(1, found["fencing-pending"]["command"])
+    assert problems(c, "daemon-down") == []
+    pending, = problems(c, "fencing-pending")
+    c.sh(1, pending["command"])
 
 
 @pytest.mark.long
