@@ -292,6 +292,11 @@ class Cluster:
     def delete(self, *ids, **how):
         self.change(*(f"""cibadmin --delete --xpath '/cib/configuration//*[@id="{one}"]'""" for one in ids), **how)
 
+    def make_voter(self, k, **how):
+        """Excludes node k from all clones"""
+        self.change(f"cibadmin --create -o constraints -X '<rsc_location id=\"l_votes_only{k}\" rsc-pattern=\"^c_\" "
+                    f"node=\"{self.name(k)}\" score=\"-INFINITY\" resource-discovery=\"never\"/>'", **how)
+
     def set_attribute(self, name, value, *nodes, **how):
         self.change(*(f"crm_attribute --node {self.name(k)} --name {name} --update {value}" for k in nodes), **how)
 

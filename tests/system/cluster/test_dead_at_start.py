@@ -46,8 +46,7 @@ def test_fencing_of_a_voter_fails(cluster):
     """on-fail rules out only the fencing for a failure of cotdb, and not that of a missing node"""
     c = cluster(3, "--token", "3000")
     c.set_monitor("p_cotdb", "on-fail", "block")
-    c.change(f"""cibadmin --create -o constraints -X '<rsc_location id="l_voter" rsc-pattern="^c_" node="{c.name(3)}" \
-             score="-INFINITY" resource-discovery="never"/>'""", wait=True)
+    c.make_voter(3, wait=True)
     c.wait_active(1, 2)
     start_without_node3(c)
     c.wait_active(1, 2)

@@ -139,7 +139,7 @@ def test_power_loss_and_one_of_two_stays_dead(cluster):
 @pytest.mark.long
 def test_off_in_turn_beside_a_voter(cluster):
     c = cluster(3, "--bare", "--install")
-    ban(c, 3)
+    c.make_voter(3)
     c.sandbox("daemon", "node1", "node2", *QUICK)
     put(c, 1, "old")
     c.sandbox("stop", "node2")
@@ -333,15 +333,10 @@ def expect_witness(c, is_current, *numbers):
            lambda: all(cotdb_status(c, k)["floors"]["has_witness"] is is_current for k in numbers), 20, 0.5)
 
 
-def ban(c, k):
-    c.sh(1, f"cibadmin --create -o constraints -X '<rsc_location id=\"l_votes_only{k}\" rsc-pattern=\"^c_\" "
-            f"node=\"{c.name(k)}\" score=\"-INFINITY\" resource-discovery=\"never\"/>'")
-
-
 def test_commit_waits_only_for_an_absent_server(cluster):
     """node3 has never run cotdb. node2 has, so it counts even when the CIB excludes it."""
     c = cluster(3, "--bare", "--install")
-    ban(c, 3)
+    c.make_voter(3)
     c.sandbox("daemon", "node1", "node2")
     expect_witness(c, True, 1, 2)
     generation = c.generation(1)
@@ -350,7 +345,7 @@ def test_commit_waits_only_for_an_absent_server(cluster):
         expect_witness(c, False, 1, 2)
         c.wait("health names the database", lambda: "roll back " + DB in unwritten(c, 2), 20, 0.5)
         assert c.generation(1) == generation
-        ban(c, 2)
+        c.make_voter(2)
         c.wait("node1 is alone", lambda: not c.daemon(2) and c.active(1) and c.generation(1) > generation, 40, 0.2)
         commit = c.start(1, f"ctdb -t 100 -T 100 pstore {DB} key new")
         c.wait("status shows the wait", lambda: "floor" in c.run(1, "cotdb status").stdout.partition("WAITS")[2], 20)
