@@ -228,6 +228,26 @@ static void sim_create_unwitnessed(struct sim *s, struct vnode *x, struct vnode 
 	sim_turn_of(s, 1U << x->pnn, false);
 }
 
+/* Only y is left with a database that the witness does not know. x has a damaged file, and the other disks are new. */
+static void sim_damage_unwitnessed(struct sim *s, struct vnode *x, struct vnode *y)
+{
+	const bool keeps_table = random_next(&s->floors) % 2 == 0;
+
+	sim_start_empty(s);
+	s->witness_writes_left = 0;
+	sim_expect_commit(s, y);
+	sim_stop_daemons(s, ALL_NODES);
+	for (struct vnode *n = s->node; n < s->node + s->n; n++) {
+		if (n == y)
+			continue;
+		vdisk_remove(s, n);
+		if (n != x || !keeps_table)
+			n->pdisk.floors.len = 0;
+	}
+	vdisk_damage(s, x);
+	sim_turn_of(s, ~(1U << y->pnn), false);
+}
+
 /* The witness fails between the empty commit and the database's first records */
 static void sim_create_without(struct sim *s, struct vnode *x, struct vnode *y)
 {
@@ -245,6 +265,7 @@ void sim_trouble_witness(struct sim *s)
 		sim_replace_witness,	sim_replace_witness, sim_commit_among_all,
 		sim_return_and_ban,	sim_ban_the_last,    sim_accept_unwitnessed,
 		sim_create_unwitnessed, sim_create_without,  sim_count_ahead,
+		sim_damage_unwitnessed,
 	};
 	const uint64_t x = random_next(&s->floors) % s->n,
 		       trouble = random_next(&s->floors) % (sizeof(troubles) / sizeof(troubles[0]));

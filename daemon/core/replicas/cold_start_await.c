@@ -49,6 +49,36 @@ bool joiners_know_databases(const struct view *v)
 	return false;
 }
 
+static bool witness_has_floor(const struct cold_start *in, uint32_t db_id)
+{
+	const struct core_floor *f = floor_find(in->witness, db_id);
+
+	return f != NULL && content_is_set(&f->floor.version);
+}
+
+/* Whether the member can supply the databases that the witness lacks. A damaged file may have held one of them, and does
+ * not show that the disk is a former member's. */
+static bool member_completes_witness(const struct cold_start *in, const struct member *m)
+{
+	bool is_former = node_set_has(&member_table(m)->members, m->pnn);
+
+	for (const struct db_told *t = m->dbs; t < m->dbs + m->dbs_n; t++) {
+		if (!t->content.is_damaged)
+			is_former |= content_is_set(&t->content);
+		else if (!witness_has_floor(in, t->db_id))
+			return false;
+	}
+	return is_former;
+}
+
+static bool joiners_complete_witness(const struct cold_start *in)
+{
+	VIEW_EACH (m, in->view)
+		if (m->kept_out == REASON_NONE && member_completes_witness(in, m))
+			return true;
+	return false;
+}
+
 /* node1's table, the newest, lists node1 and node2. node2 stopped before it had saved that plan, and its own table lists
  * node3. The two may have gone on together since, so node3 is one of the last members too. */
 static struct node_set last_members(const struct view *v, const struct survey *s)
@@ -119,6 +149,9 @@ struct node_set cold_start_await(const struct cold_start *in, const struct surve
 	/* Nodes with new disks could serve nothing of what the witness lists, and would begin empty what it lacks */
 	if (!joiners_know_databases(in->view))
 		return servers_missing(in, false);
+	/* So would nodes with damaged files. The replicas of those that are kept out do not count here, so they have to join. */
+	if (!joiners_complete_witness(in))
+		return servers_missing(in, true);
 	/* A member of an older release would serve its replica, whatever the floors are */
 	if (in->witness->n > 0 && view_protocol(in->view) < PROTOCOL_FLOOR)
 		return servers_missing(in, false);

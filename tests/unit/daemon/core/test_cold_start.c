@@ -124,6 +124,13 @@ static void replica_read(struct story *s, struct member *m)
 	}
 }
 
+static void damaged_read(struct member *m)
+{
+	assert_in_range(m->dbs_n, 0, DBS - 1);
+	m->dbs[m->dbs_n++] =
+	    (struct db_told){ .db_id = jenkins_db_id(word_next()), .content.is_damaged = true };
+}
+
 static void member_read(struct story *s, const char *name)
 {
 	static const uint32_t protocol_of_release[] = {
@@ -171,6 +178,8 @@ static void line_read(struct story *s, char *line)
 		last->floors = table_read(word_next());
 	} else if (strcmp(word, "replica") == 0) {
 		replica_read(s, last);
+	} else if (strcmp(word, "damaged") == 0) {
+		damaged_read(last);
 	} else if (strcmp(word, "forced") == 0) {
 		s->view.may_begin = true;
 	} else {
