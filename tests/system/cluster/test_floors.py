@@ -359,6 +359,23 @@ def test_commit_waits_only_for_an_absent_server(cluster):
 
 
 @pytest.mark.long
+def test_unwitnessed_database_is_damaged(cluster):
+    """The witness does not list the database. With node2's file damaged and node3's disk new, only node1 has it."""
+    c = cluster(3)
+    expect_witness(c, True, 1, 2, 3)
+    with witness_read_only(c):
+        put(c, 1, "kept")
+        standby(c, 2, 3, 1)
+    os.truncate(f"{disk(2)}/persistent/{DB}.1", 100)
+    c.sh(3, "rm -r /var/lib/cotdb/*")
+    online(c, 2, 3)
+    for k in 2, 3:
+        expect_start_waits(c, k, awaited=1)
+    online(c, 1)
+    expect_served(c, "kept", 1, 2, 3)
+
+
+@pytest.mark.long
 @pytest.mark.parametrize("option", ["--remove-destination", "--attributes-only"])
 def test_lock_file_is_put_back(cluster, option):
     """As a new file, or into the one that is locked"""
