@@ -138,6 +138,12 @@ static void vengine_on_topology(struct sim *s, void *object, void *data, uint64_
 	vengine_after(e);
 }
 
+void vengine_beat(const struct vengine *e)
+{
+	if (vengine_can_run(e) && e->node->supervisor.is_running)
+		supervise_engine_heartbeat(e->node->supervisor.supervise);
+}
+
 static void vengine_on_heartbeat(struct sim *s, void *object, void *data, uint64_t number)
 {
 	struct vengine *e = object;
@@ -146,8 +152,7 @@ static void vengine_on_heartbeat(struct sim *s, void *object, void *data, uint64
 	(void)number;
 	if (!e->is_running || e->is_quitting)
 		return;
-	if (vengine_can_run(e) && e->node->supervisor.is_running)
-		supervise_engine_heartbeat(e->node->supervisor.supervise);
+	vengine_beat(e);
 	event_after(s, HEARTBEAT_US, vengine_on_heartbeat, e, NULL, 0);
 }
 

@@ -121,6 +121,7 @@ bool vengine_serves(const struct vengine *e);	 /* runs, and has clients */
 bool vengine_has_files(const struct vengine *e); /* they are still to be retired */
 bool vengine_can_write(const struct vengine *e); /* its clients may still change its file */
 void vengine_after(struct vengine *e);		 /* after every event given to its core */
+void vengine_beat(const struct vengine *e);	 /* a heartbeat to its supervisor, if it can run */
 struct vengine *sim_engine_of(struct sim *s, struct incarnation inc);
 void vengine_free_all(struct sim *s);
 

@@ -225,6 +225,7 @@ void vengine_ipc(struct sim *s, struct vengine *e, enum vipc_kind kind, struct i
 
 void vengine_resumed(struct sim *s, struct vengine *e)
 {
+	vengine_beat(e); /* its timer is overdue */
 	vengine_deliver_later(s, e);
 	vengine_read_ipc_later(s, e);
 	vengine_read_quorum_later(s, e);
