@@ -111,13 +111,13 @@ static void witness_note(const struct cold_start *in, const struct survey *s, st
 		t->least_witness = in->generation;
 }
 
-/* An admin has opened the gate. That is no loss for a new cluster. The nodes that were skipped are remembered, unless
- * the witness has the floors, and so names what is missing. */
-static void loss_note(const struct view *v, const struct survey *s, struct cold_start_choice *x)
+/* An admin has opened the gate. That is no loss for a new cluster. The nodes that were skipped are remembered, since
+ * they may have databases that not even the witness lists. */
+static void loss_note(const struct view *v, struct cold_start_choice *x)
 {
 	x->is_loss = v->may_begin && x->awaited.n > 0 &&
 		     (x->floors->n > 0 || !x->is_new || v->is_loss_accepted);
-	if (x->is_loss && !s->is_witness_proof)
+	if (x->is_loss)
 		node_set_join(&x->floors->skipped, &x->awaited);
 }
 
@@ -156,9 +156,10 @@ struct cold_start_choice cold_start_choose(const struct cold_start *in)
 	if (x.source != FLOORS_OF_ACTIVE) {
 		x.awaited = cold_start_await(in, &s);
 		/* The witness may lag, so only a joiner that knows the databases makes it the last word */
-		x.counts_kept_out = !s.is_witness_proof || (plan_protocol(v) >= PROTOCOL_UPKEEP &&
-							    !joiners_know_databases(v));
-		loss_note(v, &s, &x);
+		x.counts_kept_out =
+		    !s.is_witness_proof || (plan_protocol(v) >= PROTOCOL_UPKEEP &&
+					    !joiners_know_databases(in, plan_protocol(v)));
+		loss_note(v, &x);
 	}
 	choice_assert(in, &s, &x);
 	return x;

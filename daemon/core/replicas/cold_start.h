@@ -62,7 +62,8 @@ uint32_t member_downgraded(const struct member *m);
 
 /* cold_start_await.c */
 bool joiners_remember(const struct view *v);
-bool joiners_know_databases(const struct view *v);
+/* As a release with that protocol judges it. The witness has to be good. */
+bool joiners_know_databases(const struct cold_start *in, uint32_t protocol);
 struct node_set cold_start_await(const struct cold_start *in, const struct survey *s);
 
 /* cold_start_floors.c */

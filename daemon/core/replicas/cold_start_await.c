@@ -38,17 +38,6 @@ bool joiners_remember(const struct view *v)
 	return false;
 }
 
-/* A database was created while all nodes were active, so no commit waited for the witness, which may not list it. Only a
- * former member knows of it. */
-bool joiners_know_databases(const struct view *v)
-{
-	VIEW_EACH (m, v)
-		if (m->kept_out == REASON_NONE &&
-		    (member_has_replica(m) || node_set_has(&member_table(m)->members, m->pnn)))
-			return true;
-	return false;
-}
-
 static bool witness_has_floor(const struct cold_start *in, uint32_t db_id)
 {
 	const struct core_floor *f = floor_find(in->witness, db_id);
@@ -56,25 +45,30 @@ static bool witness_has_floor(const struct cold_start *in, uint32_t db_id)
 	return f != NULL && content_is_set(&f->floor.version);
 }
 
-/* Whether the member can supply the databases that the witness lacks. A damaged file may have held one of them, and does
- * not show that the disk is a former member's. */
-static bool member_completes_witness(const struct cold_start *in, const struct member *m)
+/* A damaged file does not show that the disk is a former member's, and may have held the very database that the witness
+ * lacks. Release 0.5 takes it for a replica. */
+static bool member_knows_databases(const struct cold_start *in, const struct member *m,
+				   uint32_t protocol)
 {
 	bool is_former = node_set_has(&member_table(m)->members, m->pnn);
 
-	for (const struct db_told *t = m->dbs; t < m->dbs + m->dbs_n; t++) {
-		if (!t->content.is_damaged)
-			is_former |= content_is_set(&t->content);
-		else if (!witness_has_floor(in, t->db_id))
+	if (protocol < PROTOCOL_DAMAGE)
+		return is_former || member_has_replica(m);
+	for (size_t i = 0; i < m->dbs_n; i++) {
+		if (!m->dbs[i].content.is_damaged)
+			is_former |= content_is_set(&m->dbs[i].content);
+		else if (!witness_has_floor(in, m->dbs[i].db_id))
 			return false;
 	}
 	return is_former;
 }
 
-static bool joiners_complete_witness(const struct cold_start *in)
+/* A database was created while all nodes were active, so no commit waited for the witness, which may not list it. Only a
+ * former member knows of it. */
+bool joiners_know_databases(const struct cold_start *in, uint32_t protocol)
 {
 	VIEW_EACH (m, in->view)
-		if (m->kept_out == REASON_NONE && member_completes_witness(in, m))
+		if (m->kept_out == REASON_NONE && member_knows_databases(in, m, protocol))
 			return true;
 	return false;
 }
@@ -146,12 +140,10 @@ struct node_set cold_start_await(const struct cold_start *in, const struct surve
 {
 	if (!s->is_witness_proof)
 		return await_without_witness(in, s);
-	/* Nodes with new disks could serve nothing of what the witness lists, and would begin empty what it lacks */
-	if (!joiners_know_databases(in->view))
-		return servers_missing(in, false);
-	/* So would nodes with damaged files. The replicas of those that are kept out do not count here, so they have to join. */
-	if (!joiners_complete_witness(in))
-		return servers_missing(in, true);
+	/* Nodes with new disks or damaged files would begin empty what the witness lacks. Only the leader has to judge this,
+	 * whatever the others' release. But those may ignore the replicas of a server that is kept out, so it has to join. */
+	if (!joiners_know_databases(in, CORE_PROTOCOL_MAX))
+		return servers_missing(in, joiners_know_databases(in, view_protocol(in->view)));
 	/* A member of an older release would serve its replica, whatever the floors are */
 	if (in->witness->n > 0 && view_protocol(in->view) < PROTOCOL_FLOOR)
 		return servers_missing(in, false);

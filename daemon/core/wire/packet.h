@@ -24,6 +24,7 @@ struct node;
 #define PROTOCOL_UPKEEP 13 /* ... know WITNESSED and LOWERED, and that the witness may lag */
 #define PROTOCOL_LEND	13 /* ... lend no pushed record, and vacuum lent ones */
 #define PROTOCOL_FINISH 14 /* ... answer ABORT, and finish the commit of a lost coordinator */
+#define PROTOCOL_DAMAGE 14 /* ... take no damaged file for a replica in a cold start */
 /* Used when all members know it: 3: LINKS (link.c); 4: WIPE (wipe.c); with those that do: 3: DRAIN (drain.c);
  * 5: PROBE (probe.c) */
 
