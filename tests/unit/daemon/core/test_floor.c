@@ -90,10 +90,10 @@ static struct core *started_with(struct world *w, const struct core_content *own
 	return c;
 }
 
-/* Without a replica, it needs a table to show that its disk is not new */
+/* Without an intact replica, it needs a table to show that its disk is not new */
 static struct core *started(struct world *w, const struct core_content *own, struct slice witness)
 {
-	const struct floor_table t = { .generation = own == NULL,
+	const struct floor_table t = { .generation = own == NULL || own->is_damaged,
 				       .members = node_set_of(two_nodes, 2) };
 	struct writer table = floor_table_encode(&t);
 	struct core *c = started_with(w, own, slice_of(table.p, table.len), witness);
