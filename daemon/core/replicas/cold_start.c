@@ -24,15 +24,22 @@ const struct floor_table *member_table(const struct member *m)
 	return m->floors != NULL && m->floors_round == m->round ? m->floors : &no_table;
 }
 
-/* node1 saved its table in generation 7, was downgraded to a release without floors, and committed in generation 9.
- * Its replica is now later than its table. A full state_dir looks the same. If node1 has never heard of generation 9,
- * somebody has copied the replica there instead, which says nothing about tables. */
-uint32_t member_downgraded(const struct member *m)
+static uint32_t newest_replica(const struct member *m)
 {
 	uint32_t newest = 0;
 
 	for (size_t i = 0; i < m->dbs_n; i++)
 		newest = higher(newest, m->dbs[i].content.generation);
+	return newest;
+}
+
+/* node1 saved its table in generation 7, was downgraded to a release without floors, and committed in generation 9.
+ * Its replica is now later than its table. A full state_dir looks the same. If node1 has never heard of generation 9,
+ * somebody has copied the replica there instead, which says nothing about tables. */
+uint32_t member_downgraded(const struct member *m)
+{
+	const uint32_t newest = newest_replica(m);
+
 	return newest > member_table(m)->generation && newest <= m->last_generation ? newest : 0;
 }
 
@@ -136,6 +143,18 @@ static void choice_assert(const struct cold_start *in, const struct survey *s,
 		       x->floors->least_witness == in->generation);
 }
 
+/* All disks are new, and an admin has put back a replica of generation 4. If the cluster began with generation 2, the
+ * floor of its first commit would be lower than that of its plan, and lose wherever two floors are compared. */
+static uint32_t least_generation(const struct cold_start *in, const struct survey *s)
+{
+	uint32_t least =
+	    higher(s->newest->generation, in->witness != NULL ? in->witness->generation : 0);
+
+	VIEW_EACH (m, in->view)
+		least = higher(least, newest_replica(m));
+	return least;
+}
+
 struct cold_start_choice cold_start_choose(const struct cold_start *in)
 {
 	const struct view *v = in->view;
@@ -146,8 +165,7 @@ struct cold_start_choice cold_start_choose(const struct cold_start *in)
 	VIEW_EACH (m, v)
 		downgraded = higher(downgraded, member_downgraded(m));
 	s = survey_since(in, downgraded);
-	x.least_generation =
-	    higher(s.newest->generation, in->witness != NULL ? in->witness->generation : 0);
+	x.least_generation = least_generation(in, &s);
 	x.is_witness_good = s.is_witness_good;
 	x.lacks_witness = s.has_witness && !s.is_witness_proof;
 

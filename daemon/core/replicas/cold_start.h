@@ -29,9 +29,9 @@ enum floor_source {
 struct cold_start_choice {
 	/* For the gate; these do not depend on who is planned */
 	struct node_set awaited;
-	uint32_t
-	    least_generation; /* the plan's has to be higher, so that its table is the newest */
-	bool is_new;	      /* no joiner has a replica, or was ever in a plan */
+	/* The plan's has to be higher, so that its table and its commits are the newest */
+	uint32_t least_generation;
+	bool is_new; /* no joiner has a replica, or was ever in a plan */
 	bool is_witness_good;
 	bool lacks_witness; /* there has been one, and the leader's does not prove the floors */
 
