@@ -45,6 +45,10 @@ static void check_content_of_empty(struct sim *s, struct vengine *e, uint32_t db
 	/* Empty is empty: it stands for what the last client that emptied it has left */
 	if (content_missing(r->body, s->emptied[db][key]) < 0)
 		memcpy(r->body, s->emptied[db][key], sizeof(r->body));
+	/* That client may have begun from a stale record, and so lack writes of the empty record that was deleted since */
+	for (int i = 0; i < SIM_WRITERS && !old->is_present; i++)
+		if (r->body[i] < s->deleted[db][key][i])
+			r->body[i] = s->deleted[db][key][i];
 }
 
 void check_del(struct sim *s, struct vengine *e, uint32_t db, uint32_t key,
