@@ -28,6 +28,12 @@ def once(commands: str) -> str:
     return f"if [ ! -e /var/lib/sandbox-created ]; then\n{commands}touch /var/lib/sandbox-created\nfi\n"
 
 
+def mounted(arguments: str) -> str:
+    """Tries until the servers are ready. A FUSE client that gives up can leave a dead mount, over which nothing can be
+    mounted. mount.fuse.ceph exits with 0 even if it has failed."""
+    return f"retry 'umount -lq {MOUNT_POINT}; mount {arguments} {MOUNT_POINT}; mountpoint -q {MOUNT_POINT}'\n"
+
+
 class Filesystem:
     packages: str               # a group of tools/install-packages
     module: str                 # Samba's, which needs no mount
@@ -90,8 +96,7 @@ gluster volume start files
 """
 
     def files(self, k: int, fill: str) -> dict[str, str]:
-        mount = "retry 'mountpoint -q {directory} || mount -t {fstype} -o {options} {device} {directory}'\n".format(
-            **self.mount_parameters())
+        mount = mounted("-t {fstype} -o {options} {device}".format(**self.mount_parameters()))
         script = PROLOGUE + "glusterd\n"
         if k == 1:
             script += once(self.create() + mount + fill + f"umount {MOUNT_POINT}\n")
@@ -141,8 +146,7 @@ ceph-mon -i a
         script = PROLOGUE + "mkdir -p /run/ceph\n"
         if k == STORAGE:
             return {"/etc/ceph/ceph.conf": settings, BOOT: script + self.servers()}
-        # mount.fuse.ceph exits with 0 even if it has failed
-        mount = f"retry 'mount {MOUNT_POINT}; mountpoint -q {MOUNT_POINT}'\n"
+        mount = mounted("")
         if k == 1:
             script += once(mount + fill + f"umount {MOUNT_POINT}\n")
         return {"/etc/ceph/ceph.conf": settings + self.tuned("fuse_disable_pagecache"),
