@@ -11,6 +11,7 @@ import pytest
 from fix_cases import NO_RETRY, Cases, lose_passdb, make
 from fix_reader import BACKUP, Checker
 from harness import base
+from samba_servers import samba_servers
 import disk, smbd       # of the sandbox, which harness.py knows the way to
 
 sys.path.insert(0, base.SOURCE + "/tests/system/docs")
@@ -58,11 +59,11 @@ def _(r):
         r.enter(1, r.part(fix, "systemctl [^;]*").replace("systemctl", "SYSTEMD_OFFLINE=1 PATH=/tmp:$PATH systemctl")
                 .replace(" --now", ""))
         r.c.settle()
-        assert r.c.fails(1, "pidof winbindd")
+        assert "winbindd" not in samba_servers(r.c, 1)
         r.do(fix, shell + " resource [^;]*")
         r.c.settle()
         r.expect_mended("systemd-starts")
-        r.c.sh(1, "pidof winbindd")
+        assert "winbindd" in samba_servers(r.c, 1)
 
 
 @case("resources", "old-resource", "crm resource stop", "crm_resource --wait", "crm configure delete")

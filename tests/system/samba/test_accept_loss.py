@@ -6,6 +6,7 @@ import shutil
 import pytest
 
 from harness import base, cotdb_status
+from samba_servers import samba_servers
 
 pytestmark = pytest.mark.long
 NO_WITNESS = "--param", "recovery_lock="
@@ -45,7 +46,7 @@ def expect_login(c, password, *numbers):
 def expect_smbd_waits(c, k, why):
     c.wait(f"crm_mon says: {why}",
            lambda: any("p_smbd" in line and why in line for line in c.run(k, "crm_mon -1").stdout.splitlines()), 90, 1)
-    assert c.fails(k, "pidof smbd winbindd")
+    assert not samba_servers(c, k)
 
 
 def problem(c, k, name):
@@ -109,7 +110,7 @@ def test_accepted(cluster, source, options):
     expect_login(c, "secret", 2)
     assert set(losses(c, 2)) == {source} and c.name(1) in problem(c, 2, "loss-accepted")
     online(c, 1)
-    c.wait("smbd runs on node1", lambda: c.run(1, "pidof smbd").returncode == 0, 90, 1)
+    c.wait("smbd runs on node1", lambda: "smbd" in samba_servers(c, 1), 90, 1)
     assert c.sh(1, "pdbedit -Lw") == c.sh(2, "pdbedit -Lw")
     assert not problem(c, 2, "loss-accepted") and not c.fencings()
 

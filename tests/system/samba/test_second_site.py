@@ -9,6 +9,7 @@ import sys
 import pytest
 
 from harness import SOURCE, cotdb_status
+from samba_servers import samba_servers
 from setting_up import SETUP, answer, begin, health_problems, smbclient, smbd, ssh_allow, user_add
 
 sys.path.insert(0, SOURCE + "/tests/system/docs")
@@ -69,7 +70,7 @@ def test_procedure(cluster, tmp_path, old_nodes, ids, has_witness):
     first = c.run(1, setup, 400)
     assert first.returncode == int(has_witness), first.stdout + first.stderr
     if has_witness:
-        assert "cotdb db restore" in first.stderr and c.run(1, "pidof smbd").returncode != 0
+        assert "cotdb db restore" in first.stderr and "smbd" not in samba_servers(c, 1)
         for command in "cotdb health", "cotdb accept-loss":
             said = c.run(1, command).stdout
             assert "secrets.tdb" in said and not NAMES_A_NODE.search(said), said
