@@ -53,4 +53,5 @@ with Samba(len(NODES)) as c:
     programs = c.output(2, "readlink /proc/[0-9]*/exe", (0, 1))     # 1: a process has ended
     expect(programs and "cotdb" not in programs, f"then nothing of cotdb runs: {sorted(set(programs.split()))}")
     c.sh(2, "/var/lib/dpkg/info/cotdb.prerm remove")
-    shutil.copytree(f"{base.SANDBOX}/nodes/node1/var/lib/cotdb", sys.argv[1])
+    # node1's daemon runs, and may rename a temporary file between the listing and the copy
+    shutil.copytree(f"{base.SANDBOX}/nodes/node1/var/lib/cotdb", sys.argv[1], ignore=shutil.ignore_patterns("*.tmp"))
