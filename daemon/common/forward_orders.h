@@ -3,9 +3,10 @@
 #ifndef COTDB_FORWARD_ORDERS_H
 #define COTDB_FORWARD_ORDERS_H
 
-#define FORWARD_ERROR_SIZE 160
-#define FORWARD_PROOF_MS   3000U
-#define FORWARD_HOLD_MS	   3000U
+#define FORWARD_ERROR_SIZE  160
+#define FORWARD_PROOF_MS    3000U
+#define FORWARD_DISTANCE_MS 5000U /* the most that a proof takes longer for a distant client */
+#define FORWARD_HOLD_MS	    3000U
 
 enum forward_order {
 	FORWARD_FORGET,

@@ -30,13 +30,16 @@ struct place {
 /* What the kernel has counted for a socket */
 struct traffic {
 	uint64_t bytes_received, bytes_acknowledged;
+	uint64_t bytes_written; /* by smbd, whether or not they have been sent */
 	uint32_t pure_acks, segments_sent;
-	bool
-	    is_answered; /* all has been read, the last data was an answer, and the client has it */
+	uint32_t round_trip_ms;
+	bool awaits_ack;
+	/* All has been read, the last data was an answer, and the client has it */
+	bool is_answered;
 };
 
 struct keepalive {
-	int is_on, idle_s, interval_s;
+	int is_on, idle_s, interval_s, count;
 };
 
 struct flow {
@@ -49,7 +52,8 @@ struct flow {
 		LIST_ENTRY(flow) link;
 		uint64_t due_ms; /* 0: none is under way */
 		bool is_probing, has_sent;
-		struct traffic before;
+		uint64_t bytes_written; /* when the probing began */
+		struct traffic last;
 		struct keepalive smbds;
 	} proof;
 	struct {

@@ -2,11 +2,16 @@
 /*
  * proof.c: whether a kept connection works, after its address has arrived on another node.
  *
- * It does if the client acknowledges something, since that takes a packet in each direction. For an idle connection the
- * kernel sends keepalive probes meanwhile. Unlike a tickle ACK, they pass a firewall that checks sequence numbers.
+ * It does if the client acknowledges something that was sent after the move, since that takes a packet in each
+ * direction. For an idle connection the kernel sends keepalive probes meanwhile. Unlike a tickle ACK, they pass a
+ * firewall that checks sequence numbers.
  *
- * It sends none while data is unacknowledged (tcp_keepalive_timer() of Linux), and after a long fencing its next
- * retransmission may be a minute away. So the client has time until something has been sent.
+ * A client in the middle of a large write has nothing to acknowledge, and gets no probe. What it sends proves nothing
+ * yet, because it may have been in a router's queue since before the move; so may an ACK for older data. But without
+ * our answers, TCP sends no more than one window. So the deadline begins anew whenever the transfer advances.
+ *
+ * The kernel sends no probe while data is unacknowledged (tcp_keepalive_timer() of Linux), and after a long fencing its
+ * next retransmission may be a minute away. So the client has time until something has been sent.
  */
 #include "config.h"
 #include "forward.h"
@@ -19,6 +24,8 @@
 #define POLL_MS	      250
 #define ANSWER_MS     1000U
 #define RETRANSMIT_MS 120000U /* TCP_RTO_MAX of Linux */
+/* A distant client gets this many round trips more, in which TCP can repeat a lost packet twice */
+#define ROUND_TRIPS 8U
 
 static LIST_HEAD(, flow) proving;
 
@@ -40,10 +47,38 @@ void proof_begin(struct flow *f)
 	LIST_INSERT_HEAD(&proving, f, proof.link);
 }
 
+static uint64_t distance_ms(const struct traffic *t)
+{
+	const uint64_t ms = (uint64_t)ROUND_TRIPS * t->round_trip_ms;
+
+	return ms < FORWARD_DISTANCE_MS ? ms : FORWARD_DISTANCE_MS;
+}
+
+static void deadline_begin(struct flow *f, const struct traffic *now)
+{
+	f->proof.due_ms = monotonic_ms() + FORWARD_PROOF_MS - ANNOUNCED_MS + distance_ms(now);
+	f->proof.has_sent = false;
+}
+
+/* The count is Linux's largest, so that smb.conf's does not end the connection before the deadline */
+static int probing_begin(struct flow *f, const struct traffic *now)
+{
+	static const struct keepalive eager = {
+		.is_on = 1, .idle_s = 1, .interval_s = 1, .count = 127
+	};
+	int rc = socket_keepalive(f, &eager, &f->proof.smbds);
+
+	f->proof.is_probing = rc == 0;
+	f->proof.bytes_written = now->bytes_written;
+	f->proof.last = *now;
+	deadline_begin(f, now);
+	return rc;
+}
+
 /* 1: it works; 0: that is not known yet; -errno */
 static int proof_step(struct flow *f, uint64_t now_ms)
 {
-	static const struct keepalive eager = { .is_on = 1, .idle_s = 1, .interval_s = 1 };
+	const struct traffic last = f->proof.last;
 	struct traffic now;
 	int rc;
 
@@ -51,20 +86,19 @@ static int proof_step(struct flow *f, uint64_t now_ms)
 		return 0;
 	if ((rc = socket_traffic(f, &now)) != 0)
 		return rc;
-	if (!f->proof.is_probing) {
-		f->proof.before = now;
-		f->proof.due_ms = monotonic_ms() + FORWARD_PROOF_MS - ANNOUNCED_MS;
-		rc = socket_keepalive(f, &eager, &f->proof.smbds);
-		f->proof.is_probing = rc == 0;
-		return rc;
-	}
-	if (now.pure_acks != f->proof.before.pure_acks ||
-	    now.bytes_acknowledged != f->proof.before.bytes_acknowledged)
+	if (!f->proof.is_probing)
+		return probing_begin(f, &now);
+	if (now.bytes_acknowledged > f->proof.bytes_written ||
+	    (!last.awaits_ack && now.pure_acks != last.pure_acks))
 		return 1;
-	if (!f->proof.has_sent && now.segments_sent != f->proof.before.segments_sent) {
+	f->proof.last = now;
+	if (now.bytes_received != last.bytes_received ||
+	    now.bytes_acknowledged != last.bytes_acknowledged)
+		deadline_begin(f, &now);
+	if (!f->proof.has_sent && now.segments_sent != last.segments_sent) {
 		f->proof.has_sent = true;
-		if (f->proof.due_ms < now_ms + ANSWER_MS)
-			f->proof.due_ms = now_ms + ANSWER_MS;
+		if (f->proof.due_ms < now_ms + ANSWER_MS + distance_ms(&now))
+			f->proof.due_ms = now_ms + ANSWER_MS + distance_ms(&now);
 	}
 	return now_ms < f->proof.due_ms + (f->proof.has_sent ? 0 : RETRANSMIT_MS) ? 0 : -ETIMEDOUT;
 }

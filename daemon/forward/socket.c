@@ -116,15 +116,20 @@ int socket_traffic(struct flow *f, struct traffic *t)
 
 	if (fd < 0)
 		return fd;
-	has_failed = getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0 ||
-		     ioctl(fd, SIOCINQ, &unread) != 0 || ioctl(fd, SIOCOUTQ, &unacknowledged) != 0;
+	/* In this order, an ACK in between makes bytes_written too large, and not too small */
+	has_failed = ioctl(fd, SIOCOUTQ, &unacknowledged) != 0 ||
+		     getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &len) != 0 ||
+		     ioctl(fd, SIOCINQ, &unread) != 0;
 	*t = (struct traffic){
 		.bytes_received = info.tcpi_bytes_received,
 		.bytes_acknowledged = info.tcpi_bytes_acked,
+		.bytes_written = info.tcpi_bytes_acked + (uint64_t)unacknowledged,
 		.segments_sent = info.tcpi_segs_out,
+		.round_trip_ms = info.tcpi_rtt / 1000,
+		.awaits_ack = info.tcpi_unacked > 0,
 		.pure_acks = info.tcpi_segs_in - info.tcpi_data_segs_in,
 		/* Both times are ages */
-		.is_answered = unread == 0 && unacknowledged == 0 &&
+		.is_answered = unread == 0 && unacknowledged == 0 && info.tcpi_unacked == 0 &&
 			       info.tcpi_last_data_sent <= info.tcpi_last_data_recv,
 	};
 	return socket_return(fd, has_failed);
@@ -148,6 +153,7 @@ int socket_keepalive(struct flow *f, const struct keepalive *wanted, struct keep
 		return fd;
 	is_set =
 	    option_swap(fd, SOL_SOCKET, SO_KEEPALIVE, &wanted->is_on, &old->is_on) &&
+	    option_swap(fd, IPPROTO_TCP, TCP_KEEPCNT, &wanted->count, &old->count) &&
 	    option_swap(fd, IPPROTO_TCP, TCP_KEEPINTVL, &wanted->interval_s, &old->interval_s) &&
 	    option_swap(fd, IPPROTO_TCP, TCP_KEEPIDLE, &wanted->idle_s, &old->idle_s);
 	return socket_return(fd, !is_set);

@@ -17,6 +17,7 @@ from smb2 import DIRECTORY, OK, Connection, socket_outside
 import smb3     # of the sandbox, which smb.py knows the way to
 
 OPTIONS = "--token", "3000", "--param", "keep_connections=true"
+FORWARDER = "/usr/libexec/cotdb/cotdb-forward"
 IPV4, IPV6 = smbd.ADDRESSES[0], "fd77::201"
 RESOURCES = {IPV4: "p_ip1", smbd.ADDRESSES[1]: "p_ip2", IPV6: "p_ip3"}
 FAR_MTU, ARP, CHANGE_NOTIFY, LIST = 1280, 0x806, 15, 1
@@ -104,10 +105,14 @@ class Holder:
                 self.c.sh(k, f"ss -Htn state established sport :445 dport :{self.port}")]
 
 
-def add_ipv6(c: Samba) -> None:
+def add_ipv6_subnet(c: Samba) -> None:
     c.sandbox("client", "ip", "address", "add", "fd77::fe/64", "dev", "br0", "nodad")
     for k in range(1, c.n + 1):
         c.sh(k, f"ip address add fd77::{k}/64 dev eth0 nodad")
+
+
+def add_ipv6(c: Samba) -> None:
+    add_ipv6_subnet(c)
     c.sh(1, f"cotdb addresses add --yes {IPV6}/64", 300)
 
 

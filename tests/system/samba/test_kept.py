@@ -5,7 +5,7 @@ import socket
 
 import pytest
 
-from keeping import (IPV4, IPV6, PROOF_S, Holder, add_ipv6, arp_answers, arp_socket, begin, far_sockets,
+from keeping import (FORWARDER, IPV4, IPV6, PROOF_S, Holder, add_ipv6, arp_answers, arp_socket, begin, far_sockets,
                      kept_on, move, network, resets, row, sources_filtered, tables, wait_keeping)
 from link import where
 from smb import smbd
@@ -14,7 +14,6 @@ from test_admission import configure, expect_throughout
 import smb3
 import test_serving
 
-FORWARDER = "/usr/libexec/cotdb/cotdb-forward"
 # As firewalld's: it tracks connections strictly, and is loaded after a flush
 FIREWALL = """nft -f - <<'END'
 flush ruleset
