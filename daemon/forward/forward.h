@@ -33,6 +33,7 @@ struct traffic {
 	uint64_t bytes_written; /* by smbd, whether or not they have been sent */
 	uint32_t pure_acks, segments_sent;
 	uint32_t round_trip_ms;
+	uint32_t silent_ms; /* since the last data, in either direction */
 	bool awaits_ack;
 	/* All has been read, the last data was an answer, and the client has it */
 	bool is_answered;
@@ -60,7 +61,10 @@ struct flow {
 		LIST_ENTRY(flow) link;
 		uint64_t since_ms; /* 0: it is not held */
 		unsigned int quiet_samples;
-		bool is_confirmed; /* only the engine ends it, however late it hears of that */
+		uint64_t ended_ms; /* of the previous hold; 0: there was none */
+		bool needs_idle;
+		bool is_confirming; /* the next tick answers the engine */
+		bool is_confirmed;  /* only the engine ends it, however late it hears of that */
 		struct traffic last;
 	} hold;
 };
@@ -80,6 +84,10 @@ void rules_set_places(const struct place *list, size_t n);
 /* Adds or removes the flow's route */
 void rules_route(const struct flow *f, bool is_wanted);
 void rules_hold(const struct flow *f, bool is_held);
+/* Reads the kernel's counts of the dropped requests, for rules_have_dropped() */
+void rules_count_dropped(void);
+/* Whether the flow's hold had dropped a request by then, or that is unknown */
+bool rules_have_dropped(const struct flow *f);
 /* Removes all but the forwarding of other nodes' connections */
 void rules_only_forward(void);
 
@@ -99,7 +107,7 @@ void proof_begin(struct flow *f);
 void proof_end(struct flow *f);
 int proof_tick(void);
 
-void hold_begin(struct flow *f);
+void hold_begin(struct flow *f, bool needs_idle);
 void hold_confirm(struct flow *f);
 void hold_end(struct flow *f);
 int hold_tick(void);

@@ -4,10 +4,14 @@
  *
  * The requests are dropped, and the client sends them again. A connection is quiet once smbd has answered all that it has
  * received. A request that waits for long, such as a notify, has an interim answer, and so does not count here.
+ *
+ * A client that is quiet may still be between two requests of one task. So unless the admin uses force, it also has to be
+ * idle (lib/kept_change.h). The hold itself hides a request from the socket, and so the kernel counts what it drops.
  */
 #include "config.h"
 #include "forward.h"
 
+#include "lib/kept_change.h"
 #include "lib/monotonic.h"
 
 #define SAMPLE_MS     2
@@ -22,6 +26,7 @@ void hold_end(struct flow *f)
 	if (f->hold.since_ms == 0)
 		return;
 	f->hold.since_ms = 0;
+	f->hold.ended_ms = monotonic_ms();
 	LIST_REMOVE(f, hold.link);
 	rules_hold(f, false);
 }
@@ -32,15 +37,29 @@ static void hold_give_up(struct flow *f)
 	verdict_send(f, FORWARD_RESUMED);
 }
 
-void hold_begin(struct flow *f)
+/* The previous hold may have dropped a request that the client has yet to repeat */
+static bool seems_idle(struct flow *f)
 {
+	struct traffic now;
+
+	return (f->hold.ended_ms == 0 || monotonic_ms() - f->hold.ended_ms >= KEPT_IDLE_MS) &&
+	       socket_traffic(f, &now) == 0 && now.silent_ms >= KEPT_IDLE_MS;
+}
+
+void hold_begin(struct flow *f, bool needs_idle)
+{
+	if (needs_idle && !seems_idle(f)) {
+		hold_give_up(f);
+		return;
+	}
 	if (f->hold.since_ms == 0) {
 		LIST_INSERT_HEAD(&held, f, hold.link);
 		rules_hold(f, true);
 	}
 	f->hold.since_ms = monotonic_ms();
 	f->hold.quiet_samples = 0;
-	f->hold.is_confirmed = false;
+	f->hold.needs_idle = needs_idle;
+	f->hold.is_confirming = f->hold.is_confirmed = false;
 }
 
 /* Counts the samples in a row that are quiet and alike */
@@ -58,14 +77,38 @@ static void hold_sample(struct flow *f)
 
 void hold_confirm(struct flow *f)
 {
-	if (f->hold.since_ms != 0 && f->hold.quiet_samples >= QUIET_SAMPLES)
-		hold_sample(f);
-	if (f->hold.since_ms == 0 || f->hold.quiet_samples <= QUIET_SAMPLES) {
+	if (f->hold.since_ms == 0 || f->hold.quiet_samples < QUIET_SAMPLES)
 		hold_give_up(f);
-		return;
+	else
+		f->hold.is_confirming = true;
+}
+
+static bool is_still_quiet(struct flow *f)
+{
+	hold_sample(f);
+	return f->hold.quiet_samples > QUIET_SAMPLES &&
+	       (!f->hold.needs_idle ||
+		(f->hold.last.silent_ms >= KEPT_IDLE_MS && !rules_have_dropped(f)));
+}
+
+/* One reading of the kernel's counts serves all flows */
+static void confirmations_answer(void)
+{
+	bool is_counted = false;
+
+	LIST_EACH (f, &held, hold.link) {
+		if (!f->hold.is_confirming)
+			continue;
+		if (f->hold.needs_idle && !is_counted)
+			rules_count_dropped();
+		is_counted |= f->hold.needs_idle;
+		f->hold.is_confirming = false;
+		f->hold.is_confirmed = is_still_quiet(f);
+		if (f->hold.is_confirmed)
+			verdict_send(f, FORWARD_STILL_QUIET);
+		else
+			hold_give_up(f);
 	}
-	f->hold.is_confirmed = true;
-	verdict_send(f, FORWARD_STILL_QUIET);
 }
 
 int hold_tick(void)
@@ -74,6 +117,7 @@ int hold_tick(void)
 	uint64_t now_ms = monotonic_ms();
 	int due_ms = -1;
 
+	confirmations_answer();
 	if (now_ms - sampled_ms < SAMPLE_MS)
 		return LIST_EMPTY(&held) ? -1 : SAMPLE_MS;
 	LIST_EACH (f, &held, hold.link) {

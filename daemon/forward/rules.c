@@ -16,8 +16,9 @@
 #include <unistd.h>
 
 /* Between two hooks, a packet's priority says which service address it was for. Nothing else reads that on the way in. */
-#define TAG_MAJOR 0xc07dU
-#define KEY_SIZE  160
+#define TAG_MAJOR    0xc07dU
+#define KEY_SIZE     160
+#define ERROR_PREFIX "nftables: "
 
 /* What differs between IPv4 and IPv6. In the rules below, {name} stands for a member. */
 struct family {
@@ -79,7 +80,7 @@ static const char accepting[] =
     "table inet {table} { flags owner;\n"
     "set own_{ip} { " KEY_TYPE "; }\n"
     "set errors_{ip} { typeof {quote}; }\n"
-    "set held_{ip} { " KEY_TYPE "; }\n"
+    "set held_{ip} { " KEY_TYPE "; counter; }\n"
     "set unsettled_{ip} { type {type}; }\n"
     "map fixed_{ip} { type {type} : {type}; }\n"
     "map tags_{ip} { type {type} : classid; }\n"
@@ -98,11 +99,12 @@ static const char accepting[] =
     "chain spare { {ip} saddr @unsettled_{ip} tcp sport @ports drop; }\n"
     "}\n";
 
-/* Added at the first hold, so that packets need not pass it before. It also holds if the address comes back. */
-static const char holding[] =
-    "table inet {table} { flags owner; chain hold_{ip} {\n"
-    "type filter hook prerouting priority 499;\n" KEY " @held_{ip} {ip} length > {ack} drop\n"
-    "}; }\n";
+/* Added at the first hold, so that packets need not pass it before. It also holds if the address comes back.
+ * An element counts each packet that is looked up, so the length is tested first. */
+static const char holding[] = "table inet {table} { flags owner; chain hold_{ip} {\n"
+			      "type filter hook prerouting priority 499;\n"
+			      "{ip} length > {ack} " KEY " @held_{ip} drop\n"
+			      "}; }\n";
 
 static const char no_places[] = "flush set inet {table} unsettled_{ip}\n"
 				"flush map inet {table} fixed_{ip}\n"
@@ -112,9 +114,10 @@ static const char no_places[] = "flush set inet {table} unsettled_{ip}\n"
 static struct nft_ctx *nft;
 static char table[32];
 static bool has_holding;
-static GString *script;	    /* of the next commit */
-static GHashTable *hooked;  /* the indexes of the interfaces that have a chain */
-static GHashTable *watched; /* the members of the set `ports` */
+static GString *script;		 /* of the next commit */
+static GHashTable *hooked;	 /* the indexes of the interfaces that have a chain */
+static GHashTable *watched;	 /* the members of the set `ports` */
+static GHashTable *unused_holds; /* the keys of the held connections that have sent no request */
 
 static const char *family_name(const struct ctdb_address *a)
 {
@@ -158,7 +161,8 @@ bool rules_commit(char error[FORWARD_ERROR_SIZE])
 	if (is_done)
 		return true;
 	said = prefix != NULL ? prefix + strlen("Error: ") : "unknown error";
-	(void)snprintf(error, FORWARD_ERROR_SIZE, "nftables: %.*s", (int)strcspn(said, "\n"), said);
+	(void)snprintf(error, FORWARD_ERROR_SIZE, ERROR_PREFIX "%.*s", (int)strcspn(said, "\n"),
+		       said);
 	return false;
 }
 
@@ -169,8 +173,9 @@ bool rules_open(char error[FORWARD_ERROR_SIZE])
 	has_holding = false;
 	hooked = g_hash_table_new(NULL, NULL);
 	watched = g_hash_table_new(NULL, NULL);
+	unused_holds = g_hash_table_new_full(g_str_hash, g_str_equal, g_free, NULL);
 	nft = nft_ctx_new(NFT_CTX_DEFAULT);
-	if (nft == NULL || nft_ctx_buffer_error(nft) != 0) {
+	if (nft == NULL || nft_ctx_buffer_error(nft) != 0 || nft_ctx_buffer_output(nft) != 0) {
 		(void)snprintf(error, FORWARD_ERROR_SIZE, "nftables: out of memory");
 		return false;
 	}
@@ -187,6 +192,7 @@ void rules_close(void)
 	g_clear_pointer(&nft, nft_ctx_free);
 	g_clear_pointer(&hooked, g_hash_table_unref);
 	g_clear_pointer(&watched, g_hash_table_unref);
+	g_clear_pointer(&unused_holds, g_hash_table_unref);
 	g_string_free(script, TRUE);
 	script = NULL;
 }
@@ -297,4 +303,39 @@ void rules_hold(const struct flow *f, bool is_held)
 		script_expand_both(holding);
 	has_holding = true;
 	element_change(is_held, "inet", "held", &f->c.dst, key_of(f, false, key), NULL);
+}
+
+/* nft lists an element as "KEY counter packets 0 bytes 0", with the key as we have written it */
+static void unused_holds_add(const char *listing)
+{
+	g_auto(GStrv) elements = g_strsplit_set(listing, "{,}", -1);
+
+	for (char **one = elements; *one != NULL; one++) {
+		const char *text = g_strchug(*one), *end = strstr(text, " counter packets 0 ");
+
+		if (end != NULL)
+			g_hash_table_add(unused_holds, g_strndup(text, (size_t)(end - text)));
+	}
+}
+
+void rules_count_dropped(void)
+{
+	g_hash_table_remove_all(unused_holds);
+	for (size_t i = 0; i < G_N_ELEMENTS(families); i++) {
+		g_autofree char *command =
+		    g_strdup_printf("list set inet %s held_%s", table, families[i].ip);
+		const bool is_listed = nft_run_cmd_from_buffer(nft, command) == 0;
+		const char *listing = nft_ctx_get_output_buffer(nft); /* this also empties it */
+
+		(void)nft_ctx_get_error_buffer(nft);
+		if (is_listed && listing != NULL)
+			unused_holds_add(listing);
+	}
+}
+
+bool rules_have_dropped(const struct flow *f)
+{
+	char key[KEY_SIZE];
+
+	return !g_hash_table_contains(unused_holds, key_of(f, false, key));
 }

@@ -15,6 +15,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 #include "lib/compat.h"
@@ -129,6 +130,7 @@ int socket_traffic(struct flow *f, struct traffic *t)
 		.awaits_ack = info.tcpi_unacked > 0,
 		.pure_acks = info.tcpi_segs_in - info.tcpi_data_segs_in,
 		/* Both times are ages */
+		.silent_ms = MIN(info.tcpi_last_data_sent, info.tcpi_last_data_recv),
 		.is_answered = unread == 0 && unacknowledged == 0 && info.tcpi_unacked == 0 &&
 			       info.tcpi_last_data_sent <= info.tcpi_last_data_recv,
 	};

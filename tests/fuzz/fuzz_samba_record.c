@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* fuzz_samba_record.c: any bytes as a record of Samba's, and as the data in one */
 #include <stdlib.h>
+#include "lib/samba_notify.h"
 #include "lib/samba_open.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len);
@@ -36,14 +37,25 @@ static void entries_try(struct slice data)
 			abort();
 }
 
+static void watch_try(void *message, struct slice path, const struct samba_process *p)
+{
+	const struct slice *data = &((const struct samba_message *)message)->data;
+
+	if (p->pid <= 0 || path.p < data->p || path.p + path.len > data->p + data->len)
+		abort();
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 {
+	struct samba_message message;
 	struct samba_process process;
 	struct samba_lock lock;
 	uint32_t db_id;
 
 	file_try(slice_of(p, len));
 	entries_try(slice_of(p, len));
+	if (samba_message_parse(slice_of(p, len), &message) == 0)
+		(void)samba_watches_parse(message.data, message.from.pnn, watch_try, &message);
 	(void)samba_transaction_key(slice_of(p, len), &db_id);
 	if (samba_lock_parse(len > 0 ? p[len - 1] : 0, slice_of(p, len), &lock) != 0)
 		return 0;

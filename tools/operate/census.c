@@ -28,12 +28,20 @@ const char *smb_client_node(const struct operation *o, const struct smb_client *
 	return n != NULL ? n->name : NULL;
 }
 
-bool channel_goes_to(const struct samba_channel *channel, const char *address)
+static bool channel_goes_to(const struct samba_channel *channel, const char *address)
 {
 	struct service_address server = { 0 };
 
 	memcpy(server.text, channel->server, sizeof(server.text));
 	return service_address_is(&server, address);
+}
+
+bool channel_uses_node_address(const struct samba_channel *channel, json *status)
+{
+	FOR_EACH_IN (one, field(status, "addresses"))
+		if (channel_goes_to(channel, field_text(one, "address", NULL)))
+			return false;
+	return channel->server[0] != '\0';
 }
 
 /* Finds or adds the client. NULL: it is not listed, and either may_add is false or there are too many */

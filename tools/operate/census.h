@@ -46,7 +46,7 @@ bool database_read(const struct tool *t, json *status, const char *name, uint32_
 char *file_text(const struct samba_file *file);
 /* NULL: Pacemaker has no such node */
 const char *smb_client_node(const struct operation *o, const struct smb_client *client);
-/* Whether the channel goes to this address, in any spelling */
-bool channel_goes_to(const struct samba_channel *channel, const char *address);
+/* Whether the channel is known to go to none of the service addresses in an engine's status */
+bool channel_uses_node_address(const struct samba_channel *channel, json *status);
 
 #endif

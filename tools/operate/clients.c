@@ -73,14 +73,6 @@ static int client_compare(const void *a, const void *b)
 	return strcmp(x->channel.client, y->channel.client);
 }
 
-static bool uses_node_address(const struct census *c, const struct smb_client *client)
-{
-	FOR_EACH_IN (one, field(c->status, "addresses"))
-		if (channel_goes_to(&client->channel, field_text(one, "address", NULL)))
-			return false;
-	return client->channel.server[0] != '\0';
-}
-
 static void census_report(const struct operation *o, const struct census *c, json *to)
 {
 	uint64_t n = 0, n_locking = 0, n_caching = 0, n_fixed = 0, n_persistent = 0;
@@ -98,7 +90,7 @@ static void census_report(const struct operation *o, const struct census *c, jso
 		n++;
 		n_locking += client->locks.n > 0;
 		n_caching += client->locks.n == 0 && client->n_cached > 0;
-		n_fixed += uses_node_address(c, client);
+		n_fixed += channel_uses_node_address(&client->channel, c->status);
 		if (client->locks.n + client->n_cached > 0 &&
 		    json_object_array_length(list) < LISTED_MAX)
 			client_add(o, client, &client->locks, list);

@@ -3,6 +3,9 @@
  * disconnect.c: ends the connections that a node keeps, each at a moment when its client loses nothing
  * (doc/design/kept-connections.md). cotdb(8) describes a step's "emptied".
  *
+ * There are three phases. During --grace, only idle clients are ended. If the admin then allows force, busy ones are
+ * ended too, at a moment when they have nothing open; a call of theirs may fail. Last, the rest are reset.
+ *
  * A hold delays the client's next request, so only those are held that seem to have nothing open. A hold ends by itself,
  * so the command may end at any time. Clients of the node's own address cannot be held; they are only waited for.
  */
@@ -15,14 +18,19 @@
 #include "tools/cotdb/top/top.h"
 
 #define GRACE_MS   120000U
-#define LIST_AT_MS 3000U /* most clients are gone by then */
+#define LIST_AT_MS (KEPT_IDLE_MS + 2000U) /* most clients are gone by then */
+/* The second phase lasts the longer time only for clients that were once seen with nothing open */
+#define MOMENT_MS      15000U
+#define MOMENT_MOST_MS 120000U
 
 struct emptying {
 	struct node_clients clients;
 	json *report;
 	char *name;
 	struct verdict unknown; /* why the last read has failed; "": it has not */
+	json *once_free;	/* its members' names are the pids of kept clients */
 	uint64_t list_ms, end_ms;
+	uint64_t force_ms; /* when the second phase began */
 };
 
 bool grace_read(const struct tool *t, unsigned int *ms)
@@ -43,18 +51,20 @@ static unsigned int grace_ms(const struct operation *o)
 /* One each for the rounding, the question and the forcing */
 unsigned int grace_waits(const struct operation *o)
 {
-	return grace_ms(o) / (o->t->timeout_ms + 1) + 3;
+	return (grace_ms(o) + MOMENT_MOST_MS) / (o->t->timeout_ms + 1) + 3;
 }
 
 void disconnect_announce(const struct operation *o)
 {
 	say(o,
-	    "Each kept connection is ended when it has no file open. If some are left after %g s, "
+	    "Each kept connection is ended when it is idle and has nothing open. If some are left "
+	    "after %g s, "
 	    "%s.",
 	    grace_ms(o) / 1000.0,
-	    is_gentle(o)			    ? "this command stops"
-	    : o->t->option[TOOL_OPTION_yes] != NULL ? "they are reset"
-						    : "this command asks");
+	    is_gentle(o) ? "this command stops"
+	    : o->t->option[TOOL_OPTION_yes] != NULL
+		? "they are reset, each at the best moment that comes"
+		: "this command asks");
 }
 
 /* ---- who is left ---- */
@@ -76,6 +86,7 @@ static void client_add(const struct node_client *client, json *list)
 	add_text(to, "address", channel->server[0] != '\0' ? channel->server : NULL);
 	add_number(to, "pid", (uint64_t)channel->process.pid);
 	add_bool(to, "is_kept", client->is_kept);
+	add_bool(to, "uses_node_address", client->uses_node_address);
 	add_number(to, "locks", client->n_locks);
 	json_object_object_add(to, "uid",
 			       client->n_files > 0 ? json_object_new_uint64(client->uid) : NULL);
@@ -83,24 +94,34 @@ static void client_add(const struct node_client *client, json *list)
 		list_add_text(files, "%s", client->files[i]);
 }
 
-static void client_print(const struct operation *o, json *client)
+/* Why a client that has nothing open is left */
+static const char *client_state(const struct emptying *e, json *client)
+{
+	if (!field_bool(client, "is_kept", false))
+		return "it has to disconnect by itself";
+	return e->clients.is_release_0_6
+		   ? "it may be busy; release 0.6, which that node runs, cannot tell"
+		   : "it is busy, or has several channels";
+}
+
+static void client_print(const struct emptying *e, json *client)
 {
 	const size_t n = field_count(client, "files");
 	const uint64_t locks = field_number(client, "locks", 0);
-	char *files = list_text(field(client, "files")), locked[48] = "";
+	char *files = list_text(field(client, "files")), locked[48] = "", *user = NULL;
 
 	if (locks > 0)
 		(void)snprintf(locked, sizeof(locked), "%" PRIu64 " lock%s; ", locks,
 			       locks == 1 ? "" : "s");
-	say(o, "  %s (user %s) at %s (pid %s): %s%s%s", field_text(client, "client", "a client"),
-	    field_text(client, "user", field_text(client, "uid", "unknown")),
+	if (field(client, "uid") != NULL)
+		user = text_format(" (user %s)",
+				   field_text(client, "user", field_text(client, "uid", "?")));
+	say(e->clients.o, "  %s%s at %s%s (pid %s): %s%s%s",
+	    field_text(client, "client", "a client"), user != NULL ? user : "",
+	    field_bool(client, "uses_node_address", false) ? "the node's own address " : "",
 	    field_text(client, "address", "an unknown address"), field_text(client, "pid", "?"),
-	    locked,
-	    n > 0 ? files
-	    : field_bool(client, "is_kept", false)
-		? "a request is under way, or it has several channels"
-		: "it has to disconnect by itself",
-	    n == NODE_CLIENT_FILES ? ", ..." : "");
+	    locked, n > 0 ? files : client_state(e, client), n == NODE_CLIENT_FILES ? ", ..." : "");
+	free(user);
 	free(files);
 }
 
@@ -118,7 +139,7 @@ static void left_report(struct emptying *e)
 		client_add(e->clients.list[i], list);
 	users_add(list);
 	for (size_t i = 0; i < e->clients.n && i < PRINTED_MAX; i++)
-		client_print(o, list_at(list, i));
+		client_print(e, list_at(list, i));
 	if (e->clients.n > PRINTED_MAX)
 		say(o, "  and %zu more; --json lists up to %u", e->clients.n - PRINTED_MAX,
 		    LISTED_MAX);
@@ -141,10 +162,36 @@ static bool is_not_free(const struct node_client *client)
 	return !is_free(client);
 }
 
-/* The list is as of the end */
-static void round_run(struct emptying *e)
+static const char *pid_text(const struct node_client *client, char text[16])
 {
-	if (!clients_read(e, false) || node_clients_change(&e->clients, KEPT_HOLD, seems_free) == 0)
+	(void)snprintf(text, 16, "%" PRId32, client->channel.process.pid);
+	return text;
+}
+
+static void free_ones_note(struct emptying *e)
+{
+	char pid[16];
+
+	for (size_t i = 0; i < e->clients.n; i++)
+		if (e->clients.list[i]->is_kept && seems_free(e->clients.list[i]))
+			add_bool(e->once_free, pid_text(e->clients.list[i], pid), true);
+}
+
+/* Returns how many clients seem free. Release 0.6 has only one kind of hold, which takes busy clients too. */
+static size_t free_ones_hold(struct emptying *e, bool with_busy)
+{
+	if (e->clients.is_release_0_6)
+		return with_busy ? node_clients_change(&e->clients, KEPT_HOLD, seems_free) : 0;
+	return node_clients_change(&e->clients, with_busy ? KEPT_HOLD_BUSY : KEPT_HOLD, seems_free);
+}
+
+/* The list is as of the end */
+static void round_run(struct emptying *e, bool with_busy)
+{
+	if (!clients_read(e, false))
+		return;
+	free_ones_note(e);
+	if (free_ones_hold(e, with_busy) == 0)
 		return;
 	if (clients_read(e, true)) {
 		(void)node_clients_change(&e->clients, KEPT_END_IF_QUIET, is_free);
@@ -163,7 +210,7 @@ static bool grace_poll(void *emptying, struct verdict *v)
 	struct emptying *e = emptying;
 	uint64_t now_ms = monotonic_ms(), left_s;
 
-	round_run(e);
+	round_run(e, false);
 	v->read_ms = monotonic_ms() - now_ms;
 	now_ms += v->read_ms;
 	if (is_empty(e) || now_ms >= e->end_ms)
@@ -181,6 +228,34 @@ static bool grace_poll(void *emptying, struct verdict *v)
 
 /* ---- by force ---- */
 
+static bool was_any_free(const struct emptying *e)
+{
+	char pid[16];
+
+	for (size_t i = 0; i < e->clients.n; i++)
+		if (field(e->once_free, pid_text(e->clients.list[i], pid)) != NULL)
+			return true;
+	return false;
+}
+
+static bool moment_poll(void *emptying, struct verdict *v)
+{
+	struct emptying *e = emptying;
+	const uint64_t begin_ms = monotonic_ms();
+	uint64_t end_ms, now_ms;
+
+	round_run(e, true);
+	now_ms = monotonic_ms();
+	v->read_ms = now_ms - begin_ms;
+	end_ms = e->force_ms + (was_any_free(e) ? MOMENT_MOST_MS : MOMENT_MS);
+	if ((e->unknown.why[0] == '\0' && e->clients.n_kept_connections == 0) || now_ms >= end_ms)
+		return true;
+	return not_yet(v,
+		       "%s is ending each connection when it has nothing open; %" PRIu64
+		       " left, for %" PRIu64 " s at most",
+		       e->name, e->clients.n_kept_connections, (end_ms - now_ms + 999) / 1000);
+}
+
 static bool has_no_locks(const struct node_client *client)
 {
 	return client->n_locks == 0;
@@ -192,7 +267,7 @@ static bool force_poll(void *emptying, struct verdict *v)
 	struct emptying *e = emptying;
 	size_t n;
 
-	round_run(e);
+	round_run(e, true);
 	if (e->clients.n_kept_connections == 0 || interrupt_is_pending())
 		return true;
 	n = node_clients_change(&e->clients, KEPT_END, has_no_locks);
@@ -202,17 +277,54 @@ static bool force_poll(void *emptying, struct verdict *v)
 	return not_yet(v, "%s still keeps connections", e->name);
 }
 
+/* What the admin can do about the clients that are left; the caller's to free() */
+static char *advice_of(const struct emptying *e)
+{
+	bool has_files = false, has_busy = false, has_direct = false;
+	json *list = json_object_new_array();
+	char *text;
+
+	for (size_t i = 0; i < e->clients.n; i++) {
+		const struct node_client *client = e->clients.list[i];
+
+		has_direct |= !client->is_kept;
+		has_files |= client->is_kept && client->n_files + client->n_locks > 0;
+		has_busy |= client->is_kept && client->n_files + client->n_locks == 0;
+	}
+	if (has_direct)
+		list_add_text(list, "have those of its own address connect to a service address");
+	if (has_files)
+		list_add_text(list, "ask those with open files and directories to close them");
+	if (has_busy && e->clients.is_release_0_6)
+		list_add_text(list,
+			      "leave out --gentle, since its release 0.6 cannot tell who is idle");
+	else if (has_busy)
+		list_add_text(list, "let the busy ones finish");
+	list_add_text(list, list_at(list, 0) != NULL ? "and try again" : "try again");
+	text = list_text(list);
+	json_object_put(list);
+	return text;
+}
+
+static int gentle_fail(const struct emptying *e)
+{
+	char *advice = advice_of(e);
+	int code = tool_fail(
+	    e->clients.o->t, TOOL_EXIT_FAILED,
+	    "%s still has clients, and keeps serving them; %s, perhaps with a longer --grace",
+	    e->name, advice);
+
+	free(advice);
+	return code;
+}
+
 static int force_confirm(const struct emptying *e)
 {
 	struct tool *t = e->clients.o->t, asking = *t;
 	struct tool_failure unused;
 
 	if (is_gentle(e->clients.o))
-		return tool_fail(
-		    t, TOOL_EXIT_FAILED,
-		    "%s still has clients, and keeps serving them; ask them to close their "
-		    "files, or give a longer --grace",
-		    e->name);
+		return gentle_fail(e);
 	if (t->option[TOOL_OPTION_yes] != NULL)
 		return 0;
 	say(e->clients.o, "They may lose their open files and locks when their connections end.");
@@ -223,10 +335,25 @@ static int force_confirm(const struct emptying *e)
 			       e->name);
 }
 
+static int force_run(struct emptying *e, struct wait *w)
+{
+	const struct operation *o = e->clients.o;
+	int code;
+
+	e->force_ms = monotonic_ms();
+	if ((code = wait_for(w, moment_poll, e)) == 0) {
+		w->end_ms = monotonic_ms() + o->t->timeout_ms;
+		code = wait_for(w, force_poll, e);
+	}
+	say(o, "%s: clients reset by force: %s", e->name, field_text(e->report, "forced", "?"));
+	return code;
+}
+
 int clients_disconnect(struct operation *o, const struct cib_node *n, json *step)
 {
 	struct emptying e = { .clients = { .o = o, .pnn = cib_node_id(n) - 1 },
 			      .report = json_object_new_object(),
+			      .once_free = json_object_new_object(),
 			      .name = text_copy(n->name),
 			      .list_ms = monotonic_ms() + LIST_AT_MS,
 			      .end_ms = monotonic_ms() + grace_ms(o) };
@@ -240,14 +367,11 @@ int clients_disconnect(struct operation *o, const struct cib_node *n, json *step
 		say(o, "%s: these clients are left:", e.name);
 	if (code == 0)
 		left_report(&e);
-	if (code == 0 && !is_empty(&e) && (code = force_confirm(&e)) == 0) {
-		w.end_ms = monotonic_ms() + o->t->timeout_ms;
-		code = wait_for(&w, force_poll, &e);
-		say(o, "%s: clients reset by force: %s", e.name,
-		    field_text(e.report, "forced", "?"));
-	}
+	if (code == 0 && !is_empty(&e) && (code = force_confirm(&e)) == 0)
+		code = force_run(&e, &w);
 	add_bool(e.report, "is_empty", is_empty(&e));
 	node_clients_end(&e.clients);
+	json_object_put(e.once_free);
 	free(e.name);
 	return code;
 }

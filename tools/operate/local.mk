@@ -22,7 +22,8 @@ cotdb_operate_SOURCES = \
 	tools/operate/spread_run.c \
 	tools/operate/together.c \
 	tools/operate/update.c \
-	tools/operate/update_obstacles.c
+	tools/operate/update_obstacles.c \
+	tools/operate/watches.c tools/operate/watches.h
 cotdb_operate_LDADD = libchange.a libcheck.a libcommand.a liblayout.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a \
 	libcotdb-cib.a libfiles.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) \
 	$(XML_LIBS) $(BZ2_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS) -lresolv

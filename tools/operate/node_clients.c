@@ -6,35 +6,21 @@
  * likeliest for a file that several clients lock. Only an smbd itself adds or removes its opens, locks and waits, and what
  * it has written stays in its node's file.
  *
- * Pipes have no record in locking.tdb, and a notify has only that of its directory. A record does not say whether it is of
- * a directory, so the filesystem is asked. What cannot be shown to be one counts as a file.
+ * Pipes have no record in locking.tdb. An open directory counts like a file, because its client may be listing it. Only
+ * a handle that watches for changes does not; as a rule, a desktop has some all day.
  */
 #include "config.h"
 #include "node_clients.h"
 
 #include <errno.h>
-#include <sys/stat.h>
-#include <unistd.h>
 #include "lib/fd.h"
 #include "lib/monotonic.h"
 #include "lib/protocol.h"
 #include "lib/status/ask.h"
-#include "tools/common/run.h"
 #include "tools/cotdb/ask.h"
 
-#define OPENS_MAX 256U /* that are examined for one client */
-#define STAT_MS	  1000U
-#define HOLD_MS	  500U
-#define POLL_MS	  5U
-
-/* One that may be of a directory */
-struct node_open {
-	struct node_open *next;
-	size_t depth; /* of the list, from here */
-	uint64_t inode;
-	uint32_t uid;
-	char *path, *text;
-};
+#define HOLD_MS 500U
+#define POLL_MS 5U
 
 /* Finds or adds the client. NULL: it is of no interest */
 static struct node_client *client_of(struct node_clients *c, const struct samba_process *p,
@@ -68,20 +54,11 @@ static void file_add(struct node_client *client, char *text, uint32_t uid)
 {
 	if (client->n_files == 0)
 		client->uid = uid;
-	if (client->n_files < NODE_CLIENT_FILES)
-		client->files[client->n_files++] = text;
-	else
-		free(text);
+	client->files[client->n_files++] = text;
 }
 
 static void client_free(struct node_client *client)
 {
-	for (struct node_open *open = client->opens, *next; open != NULL; open = next) {
-		next = open->next;
-		free(open->path);
-		free(open->text);
-		free(open);
-	}
 	for (size_t i = 0; i < client->n_files; i++)
 		free(client->files[i]);
 	free(client);
@@ -89,27 +66,26 @@ static void client_free(struct node_client *client)
 
 /* ---- the records ---- */
 
-static void open_note(struct node_client *client, struct slice key, struct slice data,
+/* A handle that may delete its directory counts in any case: Samba keeps a delete-on-close in memory */
+static bool only_watches(struct node_clients *c, const struct samba_open *open,
+			 const struct samba_file *file)
+{
+	if (open->may_delete || file->is_stream)
+		return false;
+	if (c->watches.counts == NULL)
+		watches_read(&c->watches, c->o, c->pnn, !c->only_quiet);
+	return watches_take(&c->watches, &open->process, file);
+}
+
+static void open_note(struct node_clients *c, struct node_client *client, struct slice data,
 		      const struct samba_open *open)
 {
-	const size_t depth = client->opens != NULL ? client->opens->depth : 0;
 	struct samba_file file;
-	struct node_open *one;
 
-	if (samba_file_parse(data, &file) != 0) {
+	if (samba_file_parse(data, &file) != 0)
 		file_add(client, text_copy("an unknown file"), open->uid);
-	} else if (open->may_delete || file.is_stream || depth == OPENS_MAX) {
+	else if (!only_watches(c, open, &file))
 		file_add(client, file_text(&file), open->uid);
-	} else if (strcmp(file.path, ".") != 0) {
-		one = zeroed(1, sizeof(*one));
-		*one = (struct node_open){ client->opens,
-					   depth + 1,
-					   samba_file_inode(key),
-					   open->uid,
-					   text_format("%s/%s", file.directory, file.path),
-					   file_text(&file) };
-		client->opens = one;
-	}
 }
 
 static int opens_note(void *clients, struct slice key, uint32_t flags, struct slice data)
@@ -120,6 +96,7 @@ static int opens_note(void *clients, struct slice key, uint32_t flags, struct sl
 	struct samba_open open;
 	struct samba_lock lock;
 
+	(void)key;
 	if (samba_lock_parse(flags, data, &lock) != 0 || samba_opens_parse(lock.data, &opens) != 0)
 		return -EBADMSG;
 	while (samba_waiter_next(&lock.waiters, &waiter))
@@ -128,7 +105,7 @@ static int opens_note(void *clients, struct slice key, uint32_t flags, struct sl
 	while (samba_open_next(&opens, &open))
 		if ((client = client_examined(clients, &open.process)) != NULL &&
 		    client->n_files < NODE_CLIENT_FILES)
-			open_note(client, key, lock.data, &open);
+			open_note(clients, client, lock.data, &open);
 	return 0;
 }
 
@@ -162,47 +139,6 @@ static int channels_note(void *clients, struct slice key, uint32_t flags, struct
 		    client->channel.process.unique_id == channel.process.unique_id)
 			client->channel = channel;
 	return 0;
-}
-
-/* ---- directories ---- */
-
-/* Runs in a child, because a filesystem may hang. Prints a letter for each open: directory, file, or not examined. */
-static int kinds_print(const void *clients)
-{
-	const struct node_clients *c = clients;
-
-	for (size_t i = 0; i < c->n; i++) {
-		size_t n_files = c->list[i]->n_files;
-
-		for (const struct node_open *o = c->list[i]->opens; o != NULL; o = o->next) {
-			const char *kind = "-";
-			struct stat st;
-
-			if (n_files < NODE_CLIENT_FILES)
-				kind = stat(o->path, &st) == 0 && S_ISDIR(st.st_mode) &&
-					       st.st_ino == o->inode
-					   ? "d"
-					   : "f";
-			n_files += kind[0] == 'f';
-			if (write(STDOUT_FILENO, kind, 1) != 1)
-				return 1;
-		}
-	}
-	return 0;
-}
-
-static void opens_sort(struct node_clients *c)
-{
-	struct run r = run_start(kinds_print, c);
-	size_t at = 0;
-
-	(void)run_wait(&r, r.begin_ms + (c->only_quiet ? STAT_MS : answer_ms(c->o)));
-	run_end(&r);
-	for (size_t i = 0; i < c->n; i++)
-		for (const struct node_open *o = c->list[i]->opens; o != NULL; o = o->next, at++)
-			if (at >= r.len_bytes || r.output[at] != 'd')
-				file_add(c->list[i], text_copy(o->text), o->uid);
-	free(r.output);
 }
 
 /* ---- the engine of that node ---- */
@@ -240,6 +176,7 @@ static bool kept_read(struct node_clients *c, struct cotdb *h, struct verdict *w
 	if (kept == NULL)
 		return never(why, "its daemon does not answer, or is release 0.5 or older");
 	c->n_kept_connections = field_number(kept, "count", 0);
+	c->is_release_0_6 = field(kept, "idle_ms") == NULL;
 	FOR_EACH_IN (one, field(kept, "list")) {
 		const struct samba_process p = { (int32_t)field_number(one, "pid", 0), c->pnn, 0,
 						 0 };
@@ -298,10 +235,11 @@ bool node_clients_read(struct node_clients *c, struct verdict *why)
 	if (is_known && !c->only_quiet)
 		is_known = database_read(&t, status, "smbXsrv_session_global.tdb", c->pnn,
 					 channels_note, c, why);
-	if (is_known) {
-		opens_sort(c);
+	if (is_known)
 		others_drop(c, h);
-	}
+	for (size_t i = 0; i < c->n; i++)
+		c->list[i]->uses_node_address =
+		    !c->list[i]->is_kept && channel_uses_node_address(&c->list[i]->channel, status);
 	cotdb_close(h);
 	json_object_put(status);
 	return is_known;
@@ -313,7 +251,8 @@ void node_clients_end(struct node_clients *c)
 		client_free(c->list[i]);
 	free(c->list);
 	xmlHashFree(c->by_pid, NULL);
-	*c = (struct node_clients){ .o = c->o, .pnn = c->pnn };
+	watches_end(&c->watches);
+	*c = (struct node_clients){ .o = c->o, .pnn = c->pnn, .watches = c->watches };
 }
 
 size_t node_clients_change(const struct node_clients *c, enum kept_change change,

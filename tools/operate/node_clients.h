@@ -3,24 +3,22 @@
 #ifndef COTDB_NODE_CLIENTS_H
 #define COTDB_NODE_CLIENTS_H
 
-#include "census.h"
 #include "lib/kept_change.h"
+#include "watches.h"
 
 #define NODE_CLIENT_FILES 3U
-
-struct node_open;
 
 /* One smbd process */
 struct node_client {
 	struct samba_channel channel; /* its addresses may be "" */
 	bool is_kept;		      /* its address is on another node */
+	bool uses_node_address;	      /* it has connected to no service address */
 	bool is_quiet;		      /* it was held, and smbd had answered everything */
 	bool is_waiting; /* a request of its waits for a file, as for a lease to be broken */
 	uint64_t n_locks;
-	size_t n_files; /* NODE_CLIENT_FILES at most */
+	size_t n_files; /* and directories that it does not just watch; NODE_CLIENT_FILES at most */
 	char *files[NODE_CLIENT_FILES];
 	uint32_t uid; /* of the user who opened the first one */
-	struct node_open *opens;
 };
 
 struct node_clients {
@@ -32,6 +30,8 @@ struct node_clients {
 	uint64_t n_kept_connections; /* the list may lack some */
 	xmlHashTable *by_pid;
 	bool only_quiet;
+	bool is_release_0_6; /* that node cannot tell whether a client is idle */
+	struct watches watches;
 };
 
 static inline bool node_client_loses(const struct node_client *client)

@@ -5,7 +5,8 @@
  *
  * KEPT:
  *  { "count": 1, "list": [ { "pid": 300, "client": "192.0.2.77", "client_port": 40000, "address": "192.0.2.10",
- *                            "state": "served" | "held" | "quiet" }, ... (KEPT_CHANGE_MAX at most) ] }
+ *                            "state": "served" | "held" | "quiet" }, ... (KEPT_CHANGE_MAX at most) ],
+ *    "idle_ms": KEPT_IDLE_MS (absent in release 0.6) }
  *
  * KEPT_CHANGE takes u32 enum kept_change, and to the end u32 pids. One without a kept connection is ignored.
  */
@@ -58,6 +59,7 @@ int32_t control_kept(struct control_request *r, struct control_answer *a)
 		}
 	}
 	add_number(to, "count", n);
+	add_number(to, "idle_ms", KEPT_IDLE_MS);
 	return control_answer_json(a, to);
 }
 
@@ -67,7 +69,7 @@ int32_t control_kept_change(struct control_request *r, struct control_answer *a)
 	uint32_t change, pids[KEPT_CHANGE_MAX];
 	size_t n = 0;
 
-	if (cursor_u32(&c, &change) || change < KEPT_HOLD || change > KEPT_END)
+	if (cursor_u32(&c, &change) || change < KEPT_HOLD || change > KEPT_HOLD_BUSY)
 		return control_refuse(a, "unknown change");
 	while (n < KEPT_CHANGE_MAX && c.left >= sizeof(pids[0]))
 		(void)cursor_u32(&c, &pids[n++]);

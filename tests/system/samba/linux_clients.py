@@ -91,6 +91,8 @@ class Lab(Cluster):
             git init -q --template= git; cd git
             git config user.name Test; git config user.email test@example.org; git config maintenance.auto false
             echo old >file; git add file; git commit -qm before; echo newer >file""")
+        for share in shares:     # the names fill several answers
+            self.sh(1, f"cd /clusterfs/{share} && mkdir many && cd many && seq -f %0200g 400 | xargs touch")
 
     def client_add(self, client):
         places = [(f"/run/{column}-{address}", address, *COLUMNS[column])

@@ -62,7 +62,7 @@ class KeepingLab(Lab):
             self.wait("the jobs count", lambda: all(now > then + 1 for now, then in zip(numbers(), before)), 60, 1)
 
         wait_counting()
-        self.on_node("cotdb rolling-restart --gentle --grace 5min --yes")
+        self.on_node("cotdb rolling-restart --grace 10s --yes")
         wait_counting()
         self.on_clients("touch /run/stop")
         for (kernel, column), directory in self.directories.items():

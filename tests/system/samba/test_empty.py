@@ -7,7 +7,7 @@ import threading
 
 import pytest
 
-from keeping import IPV4, LIST, Holder, begin, kept_on, resets
+from keeping import IPV4, Holder, begin, kept_on, resets
 from link import where
 from operating import configuration, cotdb, engines, refusal, spread
 from smb import smbd
@@ -26,9 +26,9 @@ def opened(client, name, **how):
 
 
 def browser(c):
-    """As an idle Explorer: directories, a notify, and a pipe"""
+    """As an idle Explorer: directories with a notify, and a pipe"""
     client = Holder(c, IPV4, has_file=False)
-    opened(client, "", access=LIST, options=DIRECTORY)
+    client.watch("")
     client.watch("watched")
     assert client.smb.tree_connect("IPC$") == OK
     opened(client, "srvsvc")
@@ -96,11 +96,14 @@ def test_only_clients_that_lose_nothing_are_ended(cluster):
 
     waiting.other.smb.socket.close()
     assert holder.smb.close(holder.file) == OK and direct.smb.close(direct.file) == OK
-    report = cotdb(c, 1, "addresses empty --grace 2s --yes")
+    report = cotdb(c, 1, "addresses empty --grace 5s --yes")
     assert report["emptied"]["forced"] == 2 and report["emptied"]["is_empty"]
     wait_ended(c, holder, deleter)
     assert kept_on(c, 2, IPV4) == {} and direct.smb.echo() == OK
-    assert left(cotdb(c, 1, "addresses empty --gentle --grace 1s --yes", 1)["emptied"]) == [([], 0, False)]
+    report = cotdb(c, 1, "addresses empty --gentle --grace 1s --yes", 1)
+    assert left(report["emptied"]) == [([], 0, False)] and report["emptied"]["left"][0]["uses_node_address"]
+    said = c.output(1, "cotdb addresses empty --gentle --grace 1s --yes 2>&1", [1])
+    assert f"at the node's own address {c.address(1)} " in said and "close" not in said, said
 
 
 @pytest.mark.long

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* test_samba_record.c: records of locking.tdb, and what only looks like one. samba/top has those of a real smbd. */
 #include <errno.h>
+#include <stdio.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <cmocka.h>
 #include "lib/protocol.h"
+#include "lib/samba_notify.h"
 #include "lib/samba_open.h"
 
 static uint8_t buffer[1024];
@@ -208,6 +210,49 @@ static void test_ipv6_channel(void **state)
 	assert_false(samba_channel_next(&record, &channel));
 }
 
+static void watch_note(void *seen, struct slice path, const struct samba_process *p)
+{
+	if (p->unique_id == 0xabcdef0123456789)
+		(void)snprintf((char *)seen + strlen(seen), 40, "%.*s:%d ", (int)path.len,
+			       (const char *)path.p, (int)p->pid);
+}
+
+static void watcher_write(struct writer *w, uint64_t pid, uint32_t pnn, size_t rest_bytes)
+{
+	writer_u64(w, pid);
+	writer_u32(w, 0);
+	writer_u32(w, pnn);
+	writer_u64(w, 0xabcdef0123456789);
+	writer_zero(w, rest_bytes);
+}
+
+/* Samba 4.17 has larger instances, and 4.25 a header before them */
+static void test_watches(void **state)
+{
+	static const size_t layouts[][2] = { { 0, 48 }, { 24, 32 } };
+
+	(void)state;
+	for (size_t i = 0; i < 2; i++) {
+		struct writer w = writer_of(buffer, sizeof(buffer));
+		char seen[200] = "";
+
+		writer_le64(&w, 7);
+		writer_le64(&w, 4);
+		writer_bytes(&w, "/a/b", 4);
+		writer_le64(&w, layouts[i][0] + 3 * (24 + layouts[i][1]));
+		writer_zero(&w, layouts[i][0]);
+		watcher_write(&w, 300, 2, layouts[i][1]);
+		watcher_write(&w, 301, 1, layouts[i][1]);
+		watcher_write(&w, 300, 2, layouts[i][1]);
+		assert_int_equal(
+		    samba_watches_parse(slice_of(buffer, w.len - 1), 2, watch_note, seen),
+		    -EBADMSG);
+		assert_int_equal(samba_watches_parse(slice_of(buffer, w.len), 2, watch_note, seen),
+				 0);
+		assert_string_equal(seen, "/a/b:300 /a/b:300 ");
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -219,6 +264,7 @@ int main(void)
 		cmocka_unit_test(test_transaction_key),
 		cmocka_unit_test(test_opens_of_each_release),
 		cmocka_unit_test(test_ipv6_channel),
+		cmocka_unit_test(test_watches),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""programs.py PORT: runs five programs in a Linux client through an event, for samba/linux_clients.py.
+"""programs.py PORT: runs six programs in a Linux client through an event, for samba/linux_clients.py.
 
 Each program has one directory of a share through two mounts. The event hits `own`; `rival` has another connection and
 cache, and stands for a second machine. A request is a line of JSON, [STEP, {NAME: [OWN, RIVAL]}], with the STEPS in
@@ -249,6 +249,24 @@ class Reader(Program):
             self.note("reads", f"old data in {stale}")
         for file in self.files:
             file.close()
+
+
+class Listing(Program):
+    """Has read the first names of the share's large directory before the event, and reads the rest afterwards"""
+
+    def begin(self):
+        self.path = os.path.dirname(self.own) + "/many"
+        self.count = len(self.retry(os.listdir, self.path))
+        self.entries = os.scandir(self.path)
+        next(self.entries)
+
+    def end(self):
+        try:
+            with self.entries:
+                if (count := 1 + sum(1 for _ in self.entries)) != self.count:
+                    self.note("names", f"has found {count} of {self.count}")
+        except OSError as e:
+            self.note("error", e)
 
 
 class Git(Program):

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * watches.c: see the header.
+ *
+ * No database has the watches. smbd registers a handle with its node's notifyd at the first notify, until the handle is
+ * closed (change_notify_create(), source3/smbd/notify.c). This asks for that list as `smbstatus --notify` does, which
+ * itself reaches only the local notifyd, and cannot be relied on after an update (census.c).
+ */
+#include "config.h"
+#include "watches.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <unistd.h>
+#include "lib/monotonic.h"
+#include "lib/protocol.h"
+#include "lib/samba_notify.h"
+#include "tools/cotdb/ask.h"
+
+#define BROADCAST_MS	1500U
+#define SEARCH_AGAIN_MS 5000U
+#define ANSWER_MS	1000U
+#define KEY_SIZE	32
+/* Differs from the srvid of a traverse, which may be under way (ask_records.c) */
+#define OWN_SRVID (CTDB_SRVID_TOOL | UINT64_C(1) << 32 | (uint64_t)getpid())
+
+/* ---- the list ---- */
+
+static const xmlChar *process_key(const struct samba_process *p, char key[KEY_SIZE])
+{
+	(void)snprintf(key, KEY_SIZE, "%" PRId32 ":%" PRIx64, p->pid, p->unique_id);
+	return BAD_CAST key;
+}
+
+/* A share's root is PATH/. in locking.tdb, and with or without the dot in notifyd, depending on the version */
+static const xmlChar *path_key(char *path)
+{
+	const size_t len = strlen(path);
+
+	if (len >= 2 && strcmp(path + len - 2, "/.") == 0)
+		path[len - 2] = '\0';
+	return BAD_CAST path;
+}
+
+static void watch_add(void *watches, struct slice name, const struct samba_process *p)
+{
+	char key[KEY_SIZE], *path;
+	struct watches *w = watches;
+	size_t *count;
+
+	if (name.len >= PATH_MAX)
+		return;
+	path = text_format("%.*s", (int)name.len, (const char *)name.p);
+	count = xmlHashLookup2(w->counts, process_key(p, key), path_key(path));
+	if (count == NULL) {
+		count = zeroed(1, sizeof(*count));
+		if (xmlHashAddEntry2(w->counts, BAD_CAST key, BAD_CAST path, count) != 0)
+			abort();
+	}
+	++*count;
+	free(path);
+}
+
+bool watches_take(struct watches *w, const struct samba_process *p, const struct samba_file *file)
+{
+	char key[KEY_SIZE], *path = text_format("%s/%s", file->directory, file->path);
+	size_t *count = xmlHashLookup2(w->counts, process_key(p, key), path_key(path));
+
+	free(path);
+	if (count == NULL || *count == 0)
+		return false;
+	--*count;
+	return true;
+}
+
+static void count_free(void *count, const xmlChar *unused)
+{
+	(void)unused;
+	free(count);
+}
+
+void watches_end(struct watches *w)
+{
+	xmlHashFree(w->counts, count_free);
+	w->counts = NULL;
+}
+
+/* ---- notifyd ---- */
+
+/* The next message of that type and node. Its data is lent until the next use of h. */
+static bool message_await(struct cotdb *h, uint32_t type, uint32_t pnn, uint64_t end_ms,
+			  struct samba_message *m)
+{
+	struct cotdb_event e;
+
+	for (uint64_t left_ms; (left_ms = ms_since(end_ms, monotonic_ms())) > 0;) {
+		if (cotdb_event_wait(h, &e, (int)left_ms) != 1)
+			return false;
+		if (samba_message_parse(slice_of(e.data, e.len_bytes), m) == 0 && m->type == type &&
+		    m->from.pnn == pnn)
+			return true;
+	}
+	return false;
+}
+
+static void notifyd_search(struct watches *w, struct cotdb *h, uint32_t pnn)
+{
+	struct samba_message m;
+
+	if (cotdb_register(h, CTDB_SRVID_SAMBA_NOTIFY_PROXY) == 0 &&
+	    message_await(h, SAMBA_NOTIFY_REC_CHANGES, pnn, monotonic_ms() + BROADCAST_MS, &m))
+		w->notifyd = m.from.pid;
+	w->searched_ms = monotonic_ms();
+}
+
+/* Samba answers a process of its own node through a socket that we do not have, unless that node has another number
+ * (messaging_send_iov_from(), source3/lib/messages.c). The unique_id tells the answer from a late one. */
+static bool notifyd_ask(struct watches *w, struct cotdb *h, uint32_t pnn)
+{
+	const uint64_t end_ms = monotonic_ms() + ANSWER_MS;
+	const struct samba_message question = {
+		.to = { .pid = w->notifyd, .pnn = pnn },
+		.from = { .pid = OWN_SRVID,
+			  .pnn = cotdb_pnn(h) != pnn ? cotdb_pnn(h) : COTDB_CURRENT_NODE,
+			  .unique_id = monotonic_ns() },
+		.type = SAMBA_NOTIFY_GET_DB,
+	};
+	uint8_t bytes[SAMBA_MESSAGE_BYTES];
+	struct writer out = writer_of(bytes, sizeof(bytes));
+	struct samba_message answer;
+
+	samba_message_write(&out, &question);
+	if (cotdb_register(h, OWN_SRVID) != 0 ||
+	    cotdb_message_send(h, pnn, w->notifyd, bytes, out.len) != 0)
+		return false;
+	while (message_await(h, SAMBA_NOTIFY_DB, pnn, end_ms, &answer))
+		if (answer.to.unique_id == question.from.unique_id)
+			return samba_watches_parse(answer.data, pnn, watch_add, w) == 0;
+	return false;
+}
+
+void watches_read(struct watches *w, const struct operation *o, uint32_t pnn, bool may_search)
+{
+	struct tool t = tool_brief(o);
+	struct cotdb *h = NULL;
+
+	w->counts = xmlHashCreate(1024);
+	may_search &= w->searched_ms == 0 || monotonic_ms() - w->searched_ms >= SEARCH_AGAIN_MS;
+	if ((w->notifyd == 0 && !may_search) || ask_connect(&t, &h) != 0)
+		return;
+	if (w->notifyd == 0)
+		notifyd_search(w, h, pnn);
+	if (w->notifyd != 0 && !notifyd_ask(w, h, pnn)) {
+		w->notifyd = 0;
+		watches_end(w);
+		w->counts = xmlHashCreate(1);
+	}
+	cotdb_close(h);
+}
