@@ -166,6 +166,23 @@ bool rules_commit(char error[FORWARD_ERROR_SIZE])
 	return false;
 }
 
+/* Names the culprit. libnftables reports the kernel's errors with one of these phrases (seen in 1.0.6); any other error is its own. */
+static bool tables_commit(char error[FORWARD_ERROR_SIZE])
+{
+	char said[FORWARD_ERROR_SIZE];
+	bool is_kernels;
+
+	if (rules_commit(said))
+		return true;
+	is_kernels = strstr(said, "Could not process rule") != NULL ||
+		     strstr(said, "initialization failed") != NULL;
+	(void)snprintf(error, FORWARD_ERROR_SIZE, "%s (%.90s)",
+		       is_kernels ? "the kernel refuses our rules, which need Linux 5.12"
+				  : "nftables is too old; our rules are tested from 1.0.6 on",
+		       said + strlen(ERROR_PREFIX));
+	return false;
+}
+
 bool rules_open(char error[FORWARD_ERROR_SIZE])
 {
 	(void)snprintf(table, sizeof(table), "cotdb_%d", (int)getpid());
@@ -180,11 +197,11 @@ bool rules_open(char error[FORWARD_ERROR_SIZE])
 		return false;
 	}
 	script_expand(tables, &families[0]);
-	if (!rules_commit(error))
+	if (!tables_commit(error))
 		return false;
 	script_expand_both(forwarding);
 	script_expand_both(accepting);
-	return rules_commit(error);
+	return tables_commit(error);
 }
 
 void rules_close(void)

@@ -123,7 +123,7 @@ int forwarding_take_state(struct forwarding *f, struct cursor *c)
 		return -EBADMSG;
 	if (error[0] != '\0' && strcmp(error, f->error) != 0)
 		log_error("cannot keep connections, so a move of a service address resets them; "
-			  "retrying; keep_connections needs Linux 5.12 with nftables | error=%s",
+			  "retrying | error=%s",
 			  error);
 	memcpy(f->error, error, sizeof(f->error));
 	if (f->is_ready == (error[0] == '\0'))
