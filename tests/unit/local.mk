@@ -79,6 +79,7 @@ unit_tests += tests/unit/tools/test_bench
 unit_tests += tests/unit/tools/test_check_databases
 unit_tests += tests/unit/tools/test_check_failover
 unit_tests += tests/unit/tools/test_check_nfs
+unit_tests += tests/unit/tools/test_check_nft_conf
 unit_tests += tests/unit/tools/test_check_options
 unit_tests += tests/unit/tools/test_check_problems
 unit_tests += tests/unit/tools/test_check_shares

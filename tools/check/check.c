@@ -114,8 +114,12 @@ int check_configuration(const struct cib *cib, struct cib_corosync *corosync, co
 	cib_check(cib, corosync, NULL, f);
 	check_keeping(cib, f);
 	check_watchdog(cib, corosync, is_live ? own_watchdog_s() : 0, f);
-	if (is_live)
+	if (is_live) {
 		check_systemd(cib, CHECK_SYSTEMD, corosync->own_nodeid, f);
+		check_firewall(cib, corosync->own_nodeid, f);
+		if (!cib_keeps_cotdb_off(cib, check_node_name(corosync, corosync->own_nodeid)))
+			check_lro(cib, corosync->own_nodeid, f);
+	}
 	return cib_schema_check(cib, schema, f);
 }
 

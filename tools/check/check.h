@@ -24,7 +24,8 @@ struct json_object *check_daemons(const struct cib *cib, struct cib_findings *f)
 /* What the nodes of these statuses publish (doc/design/serving.md), as a list, the caller's to put. It lacks those that
  * do not answer, or refuse as an older release does. */
 struct json_object *check_serving(const struct cib *cib, struct json_object *statuses);
-/* problems.c: what the rules of `cotdb health` find on these nodes about databases, disks and named streams */
+/* problems.c: what the rules of `cotdb health` find on these nodes about databases, disks and named streams, and what the
+ * other nodes have found about their firewalls and network cards */
 void check_problems(const struct cib *cib, struct json_object *statuses, uint32_t nodeid,
 		    struct cib_findings *f);
 /* options.c: a finding for each option that is not as in the CIB; statuses: a list, one for each node */
@@ -33,6 +34,10 @@ void check_in_force(const struct cib *cib, struct json_object *statuses, struct 
  * folder: that of its configuration, /etc/systemd/system */
 void check_systemd(const struct cib *cib, const char *folder, uint32_t nodeid,
 		   struct cib_findings *f);
+/* firewall.c: a finding for each of this node's files for nftables that has cotdb-forward's tables */
+void check_firewall(const struct cib *cib, uint32_t nodeid, struct cib_findings *f);
+/* lro.c: with keep_connections, a finding for each of this node's cards below a service address that has LRO on */
+void check_lro(const struct cib *cib, uint32_t nodeid, struct cib_findings *f);
 /* watchdog.c: SBD_WATCHDOG_TIMEOUT of that file, in seconds; and the findings about fencing by watchdog. watchdog_s 0:
  * it is not known. */
 unsigned int check_watchdog_read(const char *path);

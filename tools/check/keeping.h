@@ -6,6 +6,9 @@
 #include "findings.h"
 #include "lib/json_add.h"
 
+/* Makes sed delete cotdb-forward's tables from what `nft list ruleset` prints */
+#define KEEPING_SED "'/^table [a-z]* cotdb_[0-9]* {/,/^}/d'"
+
 bool keeping_is_on(const struct cib *cib);
 /* What in the CIB rules it out for that address, as a static text; NULL: nothing does */
 const char *keeping_obstacle(const struct cib *cib, const struct cib_primitive *address);

@@ -25,13 +25,16 @@ libcheck_a_SOURCES = \
 	tools/check/failover_resources.c \
 	tools/check/failover_status.c \
 	tools/check/findings.c tools/check/findings.h \
+	tools/check/firewall.c \
 	tools/check/fix_layout.c tools/check/fix_layout.h \
 	tools/check/handles.c \
 	tools/check/keeping.c tools/check/keeping.h \
 	tools/check/lock_exposure.c \
+	tools/check/lro.c \
 	tools/check/multichannel.c \
 	tools/check/nfs.c \
 	tools/check/nfs_exports.c tools/check/nfs_exports.h \
+	tools/check/nft_conf.c tools/check/nft_conf.h \
 	tools/check/options.c \
 	tools/check/own_findings.c \
 	tools/check/problems.c \

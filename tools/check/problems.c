@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* problems.c: the findings that the rules of `cotdb health` decide, from what the daemons report (check.h) */
+/* problems.c: the findings that come from what the daemons report (check.h). The rules of `cotdb health` decide some,
+ * and the other nodes the rest. */
 #include "config.h"
 #include "check.h"
 
@@ -17,6 +18,10 @@ static const struct {
 	{ PROBLEM_DISK_UNWRITABLE, CIB_RULE_LOW_SPACE },
 	{ PROBLEM_STREAM_IDS_DIFFER, CIB_RULE_STREAM_IDS_DIFFER },
 };
+
+/* Nodes share their smb.conf, but each has its own firewall and cards, so a check of this node says nothing about them */
+static const enum cib_rule relayed[] = { CIB_RULE_FIREWALL_SAVED, CIB_RULE_FIREWALL_UNCHECKED,
+					 CIB_RULE_LRO_ON };
 
 /* node: an element of the report's "nodes"; NULL: the cluster */
 static void finding_add(enum cib_rule rule, json *problem, json *node, struct cib_findings *f)
@@ -42,6 +47,33 @@ static void problem_show(enum cib_rule rule, json *problem, json *report, struct
 			    field_find(report, "nodes", "name", json_object_get_string(name)), f);
 }
 
+static void finding_relay(enum cib_rule rule, json *finding, json *published,
+			  struct cib_findings *f)
+{
+	const char *name = field_text(published, "name", "?");
+	/* The sentences of these rules have no colon, but may differ between releases */
+	const char *particulars = strstr(field_text(finding, "text", ""), ": ");
+
+	cib_findings_add(f, rule, (uint32_t)field_number(published, "pnn", 0) + 1, "on %s%s", name,
+			 particulars != NULL ? particulars : "");
+	cib_findings_cure(f, "on %s, %s", name,
+			  field_text(finding, "cure", cib_rule_row(rule)->cure));
+}
+
+/* own: this node's status. What it has published is older than the caller's own findings. */
+static void others_show(json *own, json *serving, struct cib_findings *f)
+{
+	FOR_EACH_IN (published, serving) {
+		if (field_number(published, "pnn", 0) == field_number(own, "node.pnn", 0))
+			continue;
+		FOR_EACH_IN (finding, field(published, "findings"))
+			for (size_t i = 0; i < sizeof(relayed) / sizeof(relayed[0]); i++)
+				if (strcmp(field_text(finding, "rule", ""),
+					   cib_rule_row(relayed[i])->name) == 0)
+					finding_relay(relayed[i], finding, published, f);
+	}
+}
+
 void check_problems(const struct cib *cib, json *statuses, uint32_t nodeid, struct cib_findings *f)
 {
 	json *facts = json_object_new_object(), *own = list_at(statuses, 0), *report;
@@ -55,6 +87,7 @@ void check_problems(const struct cib *cib, json *statuses, uint32_t nodeid, stru
 			if (strcmp(field_text(problem, "name", ""),
 				   problem_table[shown[i].problem].name) == 0)
 				problem_show(shown[i].rule, problem, report, f);
+	others_show(own, field(facts, "serving"), f);
 	if (field(own, "space") == NULL)
 		check_space(cib, nodeid, f);
 	json_object_put(report);
