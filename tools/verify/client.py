@@ -30,7 +30,7 @@ TIMEOUT, DISCONNECTED = "NT_STATUS_IO_TIMEOUT", "NT_STATUS_CONNECTION_DISCONNECT
 DENIED, NOT_FOUND = "NT_STATUS_ACCESS_DENIED", "NT_STATUS_OBJECT_NAME_NOT_FOUND"
 GUEST = "logged in as guest"
 LOCAL_DISCONNECT = 0xC000013B
-NUMBER = struct.Struct("<Q")    # all that a test file contains
+NUMBER = struct.Struct("<Q")    # all that most test files contain
 
 
 class SmbError(Exception):
@@ -216,7 +216,7 @@ class Tree:
 
 
 class File:
-    """An open file, which holds one number"""
+    """An open file. For all tests but the large transfer, it holds one number."""
 
     def __init__(self, tree: Tree, request: Request) -> None:
         persistent, volatile, returns = c_uint64(), c_uint64(), ctypes.create_string_buffer(1024)
@@ -238,20 +238,29 @@ class File:
         self.tree.send("close", 0, *self.id).finish()
         self.is_closed = True
 
+    def write_bytes(self, offset: int, data: bytes) -> int:
+        """Returns how many were written"""
+        written = c_uint32()
+        self.tree.send("write", len(data), offset, *self.id, 0, 0, data).finish(byref(written))
+        return written.value
+
+    def read_bytes(self, offset: int, most: int) -> bytes:
+        data, size = c_void_p(), c_uint32()
+        request = self.tree.send("read", most, offset, *self.id, 0, 0)
+        request.finish(request.memory, byref(data), byref(size))
+        return ctypes.string_at(data, size.value)
+
     def write(self, number: int) -> None:
-        self.tree.send("write", NUMBER.size, 0, *self.id, 0, 0, NUMBER.pack(number)).finish(byref(c_uint32()))
+        self.write_bytes(0, NUMBER.pack(number))
 
     def read(self) -> int:
         """0 if the file is empty"""
-        data, size = c_void_p(), c_uint32()
-        request = self.tree.send("read", NUMBER.size, 0, *self.id, 0, 0)
         try:
-            request.finish(request.memory, byref(data), byref(size))
+            return int.from_bytes(self.read_bytes(0, NUMBER.size), "little")
         except SmbError as e:
             if e.status != "NT_STATUS_END_OF_FILE":
                 raise
             return 0
-        return int.from_bytes(ctypes.string_at(data, size.value), "little")
 
     def command(self, number: int, body: bytes) -> None:
         session = self.tree.session

@@ -127,6 +127,7 @@ class Failover:
         self.row, self.effect = address, pacemaker.Effect()
         self.banned: list[str] = []
         self.kept: int | None = None
+        self.transfer = keeping.TransferTest(job, self.address, findings)
 
     def is_agreed(self, source: str, target: str, others: set[str]) -> bool:
         """Other resources and clients at risk are named even if there is no question"""
@@ -183,7 +184,10 @@ class Failover:
             if keeping.is_on(self.job) and target not in (None, source):
                 self.progress.show("Testing the connections that have stayed")
                 self.kept = keeping.proof(self.job, self.row, source, begin, self.findings)
+                if self.kept:
+                    self.transfer.after_move(source, target)
         finally:
+            self.transfer.end()
             if left := ban.remove():
                 self.findings.add(finding("constraint-left", resource=self.resource, node=source, **left))
         if target in (None, source):
@@ -204,6 +208,9 @@ class Failover:
         stop_read, stop_write = os.pipe()
         worker = Worker(Writer(self.job, self.account, share, self.address, node, stop_read))
         try:
+            if keeping.is_on(self.job) and self.row["move_keeps"]:
+                self.progress.show("Writing a large file")
+                self.transfer.before_move(self.account, share, source, self.effect.starts[self.resource])
             worker.pipe.send("begin")
             waited(worker)
             worker.pipe.send("continue")
@@ -212,7 +219,8 @@ class Failover:
             os.write(stop_write, b"\n")
             return {"address": self.address, "resource": self.resource, "share": share.label, "from": source,
                     "to": target, "now_on": now_on, "waited_ms": round(waited(worker) * 1000),
-                    "kept_connections": self.kept, "clients": self.effect.clients}
+                    "kept_connections": self.kept, "transferred_bytes": self.transfer.transferred_bytes,
+                    "clients": self.effect.clients}
         except pacemaker.NoBan as e:
             self.findings.add(finding("failover-not-tried", reason=e, fix=RETRY_FIX))
             return None
@@ -220,6 +228,7 @@ class Failover:
             self.findings.add(finding("failover-failed", address=self.address, reason=e))
             return None
         finally:
+            self.transfer.end()
             worker.end()
 
 

@@ -78,6 +78,14 @@ TABLE = {
                     "or on a network that does not allow it.", ""),
     "keeping-untested": (UNKNOWN, "It is not proved that connections stay: {address} had no client outside the two "
                          "nodes.", "Connect a client on another machine to a service address, and run verify again."),
+    "transfer-failed": (FAILED, "A kept connection to {address} does not carry data through {node}, although it did "
+                        "before the move: {status}, while {step}.",
+                        "Run cotdb check, which reports network cards that merge packets. Check that all nodes have "
+                        "the same MTU, and that no firewall drops large packets between them. Until that is repaired, "
+                        "turn keep_connections off; see doc/configure.md."),
+    "transfer-untested": (NOTE, "Only small packets were tested through the kept connections to {address}, because "
+                          "{reason}. To test large ones, copy a large file to and from a client that was connected "
+                          "before the move.", ""),
     "constraint-left": (FAILED, "Cannot remove the constraint {id}, which bans {resource} from {node} until {end}.",
                         "Run:\n{command}"),
 }

@@ -17,6 +17,7 @@ dist_verify_DATA = \
 	tools/verify/server_name.py \
 	tools/verify/shares.py \
 	tools/verify/smb_conf.py \
+	tools/verify/transfer.py \
 	tools/verify/trials.py \
 	tools/verify/workers.py
 CLEANFILES += cotdb-verify

@@ -79,7 +79,10 @@ def failover_print(move: dict) -> None:
               f"The client waited {move['waited_ms'] / 1000:.2f} s.")
     if move["kept_connections"]:
         paragraph(f"{counted(move['kept_connections'], 'connection has', 'connections have')} stayed on "
-                  f"{move['from']}, so the network allows keep_connections.")
+                  f"{move['from']}.")
+    if move["transferred_bytes"]:
+        paragraph(f"{move['transferred_bytes'] >> 20} MiB have passed each way through a kept connection, so the "
+                  "network allows keep_connections.")
     if move["now_on"] != move["to"]:
         paragraph(f"Pacemaker has then moved it to {move['now_on']}, as its configuration prefers.")
     print()
