@@ -154,6 +154,12 @@ static void keeping_compare(struct setup *s)
 				"cluster filesystem");
 	texts_add(&s->plan, "Pacemaker: set keep_connections=true; cotdb verify --failover tests "
 			    "whether the network allows that");
+	texts_add(&s->plan,
+		  "From then on, a saved firewall loads only without cotdb's tables, so save "
+		  "it with: nft list ruleset | sed " KEEPING_SED " >FILE");
+	texts_add(&s->plan,
+		  "Turning keep_connections off again resets the connections that are kept, "
+		  "so first empty their nodes with cotdb addresses empty");
 	if (s->owned.cotdb != NULL)
 		edit_param(edit_find(s->after, s->owned.cotdb->id), "keep_connections", "true");
 }
