@@ -27,7 +27,9 @@ ELSEWHERE = {
     "samba/test_dns_name.py": ("health/dns-name",),
     "samba/test_crashes.py": ("health/smbd-crashed",),
     "samba/test_idmap.py": ("health/idmap-missing",),
-    "samba/test_kept_setup.py": ("check/cannot-keep", "verify/not-kept", "verify/keeping-untested"),
+    "samba/test_kept_firewall.py": ("check/firewall-saved", "check/firewall-unchecked", "sed -i", "nft --check"),
+    "samba/test_kept_setup.py": ("check/cannot-keep", "verify/not-kept", "verify/keeping-untested",
+                                 "verify/transfer-failed"),
     "samba/test_mount_list.py": ("umount --lazy",),
     "samba/test_rename.py": ("health/sid-changed", "net setlocalsid"),
     "samba/test_rolling_restart.py": ("health/share-limited", "verify/share-limited"),
@@ -38,6 +40,7 @@ ELSEWHERE = {
     "samba/test_streams.py": ("health/stream-ids-differ", "check/stream-ids-differ"),
     "samba/test_verify_domain.py": ("verify/name-unresolved", "net ads dns"),
     "sites/test_nfs.py": ("check/nfs-locks", "check/nfs-exposes", "check/nfs-unchecked"),
+    "vm/long-lro": ("check/lro-on", "ethtool -K"),
     "vm/long-systemd-watchdog": ("check/watchdog-timeout",),
     "samba/test-migrate": ("cotdb migrate",)}
 

@@ -138,7 +138,7 @@ def has_kvm() -> bool:
 
 def boot(kernel: str, init: str, console: IO | int, *, root: str = "", layers: Sequence[str] | None = None,
          words: Sequence[str] = (), directories: Mapping[str, str] = {}, disks: Sequence[int] = (),
-         taps: Mapping[str, str] = {}, may_reboot: bool = False) -> subprocess.Popen:
+         taps: Mapping[str, str] = {}, cards: Sequence[str] = (), may_reboot: bool = False) -> subprocess.Popen:
     """Start a machine with one processor. What it and QEMU print goes to `console`, a `stdout` of Popen.
 
     root        a disk with ext4 to be its /. By default that is the host's /, read-only. The machine caches those
@@ -149,6 +149,7 @@ def boot(kernel: str, init: str, console: IO | int, *, root: str = "", layers: S
     directories tag: a directory of the host that the machine can write to, after `mount -t 9p TAG PLACE`
     disks       descriptors of the files that are /dev/vda, /dev/vdb...; other machines may have them too
     taps        name: MAC address, for eth0, eth1...
+    cards       QEMU's names of further network cards, which are connected to nothing
     may_reboot  otherwise a reboot or a panic switches it off
     """
     lower = [] if root else ["/"] if layers is None else [*layers, kernel, "/"]
@@ -165,5 +166,7 @@ def boot(kernel: str, init: str, console: IO | int, *, root: str = "", layers: S
     for name, mac in taps.items():
         argv += ["-netdev", f"tap,id={name},ifname={name},script=no,downscript=no",
                  "-device", f"virtio-net-pci,netdev={name},mac={mac},romfile="]
+    for i, model in enumerate(cards):
+        argv += ["-netdev", f"hubport,id=card{i},hubid={i}", "-device", f"{model},netdev=card{i},romfile="]
     return subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *FAVOURED, *argv], stdin=subprocess.DEVNULL,
                             stdout=console, stderr=subprocess.STDOUT, pass_fds=disks, start_new_session=True)
