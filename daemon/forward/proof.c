@@ -26,15 +26,36 @@
 #define RETRANSMIT_MS 120000U /* TCP_RTO_MAX of Linux */
 /* A distant client gets this many round trips more, in which TCP can repeat a lost packet twice */
 #define ROUND_TRIPS 8U
+#define PROBES_MAX  127 /* MAX_TCP_KEEPCNT of Linux */
+#define REMINDER_S  15
 
 static LIST_HEAD(, flow) proving;
+
+/*
+ * A firewall such as ufw lets a kept connection's packets in only while connection tracking knows them. If it has
+ * forgotten, any packet from here reminds it (tcp_new() of Linux, with nf_conntrack_tcp_loose). So probes go on after the
+ * proof. Their count grows, so that a silent client is given up about as late as smb.conf says.
+ */
+static void probing_end(struct flow *f)
+{
+	struct keepalive k = f->proof.smbds;
+
+	if (k.idle_s > REMINDER_S && k.interval_s > 0) {
+		k.count += (k.idle_s - REMINDER_S + k.interval_s - 1) / k.interval_s;
+		k.idle_s = REMINDER_S;
+	}
+	if (!k.is_on || k.count > PROBES_MAX)
+		k.count = PROBES_MAX;
+	k.is_on = 1;
+	(void)socket_keepalive(f, &k, NULL);
+}
 
 void proof_end(struct flow *f)
 {
 	if (f->proof.due_ms == 0)
 		return;
 	if (f->proof.is_probing)
-		(void)socket_keepalive(f, &f->proof.smbds, NULL);
+		probing_end(f);
 	f->proof.due_ms = 0;
 	f->proof.is_probing = f->proof.has_sent = false;
 	LIST_REMOVE(f, proof.link);
@@ -64,7 +85,7 @@ static void deadline_begin(struct flow *f, const struct traffic *now)
 static int probing_begin(struct flow *f, const struct traffic *now)
 {
 	static const struct keepalive eager = {
-		.is_on = 1, .idle_s = 1, .interval_s = 1, .count = 127
+		.is_on = 1, .idle_s = 1, .interval_s = 1, .count = PROBES_MAX
 	};
 	int rc = socket_keepalive(f, &eager, &f->proof.smbds);
 

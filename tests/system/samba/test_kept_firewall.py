@@ -169,3 +169,14 @@ def test_connection_tracking_forgets(cluster, firewall):
     assert echo_is_answered(with_rule) and with_rule.works() and with_rule.has_lock(2)
     c.wait("the hanging connection goes on", without.is_ended, 30)      # that is, its answer can be read
     assert smb3.HEADER.unpack_from(without.smb.receive(int.from_bytes(without.smb.receive(4), "big")))[3] == 0
+
+
+def test_connection_recovers_without_the_rule(cluster):
+    build.packages("conntrack")
+    c = begin(2)
+    c.sh(1, iptables(c)[0])
+    holder = Holder(c, IPV4)
+    move(c, IPV4, 2)
+    expect_throughout(PROOF_S, lambda: not holder.is_ended())
+    c.sh(1, "conntrack -F")
+    assert holder.works() and holder.has_lock(2)    # within the client's timeout of 60 s
