@@ -18,7 +18,8 @@
 #include "lib/fd.h"
 #include "lib/monotonic.h"
 
-#define WAITS 5 /* verify allows four times --timeout for the move, and one to find the address */
+/* verify allows four times --timeout each for the move and for its transfer, and one to find the address */
+#define WAITS 9
 
 static void action_report(const xmlNode *op, json *report)
 {

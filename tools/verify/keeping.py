@@ -16,7 +16,7 @@ from .job import Job, run
 from .shares import Share
 from .workers import Died, Worker
 
-PROOF_S = 5     # FORWARD_PROOF_MS, and a second until the daemon reports what has failed
+PROOF_S = 10    # FORWARD_PROOF_MS and FORWARD_DISTANCE_MS, and the time until the daemon reports what has failed
 OWN_CLIENT = "the client runs on"   # in the event, from daemon/engine/addresses/kept.c
 
 
