@@ -163,6 +163,36 @@ static void test_limits(void **state)
 	expect_read(0, "it includes too many files");
 }
 
+/* Seeded. Wherever sed is offered for such a mixture, it has to leave none of our tables. */
+static void test_mixtures(void **state)
+{
+	static const char *const parts[] = { OURS, SITE, "table", " inet ",	    "cotdb_7",
+					     " {", "}",	 "\n",	  "\r\n",	    "\"",
+					     "#",  "\\", ";",	  "include \"top\"" };
+	unsigned int seed = 1, n_cured = 0;
+	char command[200];
+
+	(void)state;
+	(void)snprintf(command, sizeof(command), "sed -i %s %s", KEEPING_SED, top);
+	for (int round = 0; round < 1000; round++) {
+		char text[2000], *end = text;
+		struct nft_conf conf;
+
+		for (int i = 0; i < 8; i++)
+			end = stpcpy(
+			    end, parts[(size_t)rand_r(&seed) % (sizeof(parts) / sizeof(parts[0]))]);
+		file_write(top, text, 1);
+		nft_conf_read(top, directory, &conf);
+		if (conf.n > 0 && conf.files[0].is_as_listed) {
+			assert_int_equal(system(command), 0);
+			expect_read(0, NULL);
+			n_cured++;
+		}
+		nft_conf_free(&conf);
+	}
+	assert_true(n_cured > 0);
+}
+
 static int scratch_make(void **state)
 {
 	(void)state;
@@ -187,6 +217,7 @@ int main(void)
 		cmocka_unit_test(test_other_tables), cmocka_unit_test(test_layouts),
 		cmocka_unit_test(test_cut_anywhere), cmocka_unit_test(test_includes),
 		cmocka_unit_test(test_unreadable),   cmocka_unit_test(test_limits),
+		cmocka_unit_test(test_mixtures),
 	};
 
 	return cmocka_run_group_tests(tests, scratch_make, scratch_remove);
