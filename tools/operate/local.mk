@@ -18,6 +18,7 @@ cotdb_operate_SOURCES = \
 	tools/operate/restart.c \
 	tools/operate/restart_faults.c \
 	tools/operate/restart_moves.c \
+	tools/operate/restart_order.c \
 	tools/operate/spread.c tools/operate/spread.h \
 	tools/operate/spread_run.c \
 	tools/operate/together.c \

@@ -122,6 +122,11 @@ void moves_note(struct operation *o);
 /* Waits for Pacemaker, and prints where the addresses have ended up. */
 int moves_conclude(struct operation *o);
 
+/* ---- restart_order.c ---- */
+
+/* Sorts the plan's steps */
+void steps_order(struct operation *o, json *steps);
+
 /* ---- remove.c, also for add.c. steps: a list of objects, each with a "resource" ---- */
 
 /* Names what else the forecast stops, also as the report's "also_stops"; fails if that is a service */

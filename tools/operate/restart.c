@@ -253,17 +253,6 @@ bool node_is_chosen(const struct tool *t, const struct cib_node *n)
 	return t->operands.n == 0;
 }
 
-/* Passive nodes and those with few addresses come first, so that most clients move once, to a node that is done */
-static int step_compare(const void *a, const void *b)
-{
-	json *x = *(json *const *)a, *y = *(json *const *)b;
-	uint64_t of_x = field_count(x, "addresses") + !field_bool(x, "is_passive", false);
-	uint64_t of_y = field_count(y, "addresses") + !field_bool(y, "is_passive", false);
-
-	return of_x != of_y ? (of_x < of_y ? -1 : 1)
-			    : strcmp(field_text(x, "name", ""), field_text(y, "name", ""));
-}
-
 static int step_plan(struct operation *o, const struct cib_node *n, json *steps)
 {
 	const char *excuse = node_skip_reason(o, n);
@@ -332,7 +321,7 @@ static int plan_make(struct operation *o, json *steps)
 		clients_report(o, NULL, NULL);
 		return 0;
 	}
-	json_object_array_sort(steps, step_compare);
+	steps_order(o, steps);
 	say(o, "%s cotdb and Samba on one node after the other:",
 	    update_is_together(o) ? "Then restart" : "Restart");
 	FOR_EACH_IN (step, steps) {
