@@ -30,7 +30,8 @@ struct emptying {
 	struct verdict unknown; /* why the last read has failed; "": it has not */
 	json *once_free;	/* its members' names are the pids of kept clients */
 	uint64_t list_ms, end_ms;
-	uint64_t force_ms; /* when the second phase began */
+	uint64_t force_ms;	   /* when the second phase began */
+	disconnect_guard *may_end; /* or NULL */
 };
 
 bool grace_read(const struct tool *t, unsigned int *ms)
@@ -210,9 +211,13 @@ static bool grace_poll(void *emptying, struct verdict *v)
 	struct emptying *e = emptying;
 	uint64_t now_ms = monotonic_ms(), left_s;
 
+	if (e->may_end != NULL && !e->may_end(e->clients.o, v)) {
+		v->is_final |= now_ms >= e->end_ms;
+		return false;
+	}
 	round_run(e, false);
-	v->read_ms = monotonic_ms() - now_ms;
-	now_ms += v->read_ms;
+	v->read_ms += monotonic_ms() - now_ms;
+	now_ms = monotonic_ms();
 	if (is_empty(e) || now_ms >= e->end_ms)
 		return true;
 	left_s = (e->end_ms - now_ms + 999) / 1000;
@@ -222,11 +227,23 @@ static bool grace_poll(void *emptying, struct verdict *v)
 		    left_s);
 		left_report(e);
 	}
+	/* Each new text is printed, so a wait of hours has no countdown */
+	if (e->may_end != NULL)
+		return not_yet(v, "%zu client%s left on %s", e->clients.n,
+			       e->clients.n == 1 ? " is" : "s are", e->name);
 	return not_yet(v, "%zu client%s left on %s, for %" PRIu64 " s at most", e->clients.n,
 		       e->clients.n == 1 ? " is" : "s are", e->name, left_s);
 }
 
 /* ---- by force ---- */
+
+static bool may_force(const struct emptying *e, struct verdict *v)
+{
+	if (e->may_end == NULL || e->may_end(e->clients.o, v))
+		return true;
+	v->is_final = true;
+	return false;
+}
 
 static bool was_any_free(const struct emptying *e)
 {
@@ -244,6 +261,8 @@ static bool moment_poll(void *emptying, struct verdict *v)
 	const uint64_t begin_ms = monotonic_ms();
 	uint64_t end_ms, now_ms;
 
+	if (!may_force(e, v))
+		return false;
 	round_run(e, true);
 	now_ms = monotonic_ms();
 	v->read_ms = now_ms - begin_ms;
@@ -267,6 +286,8 @@ static bool force_poll(void *emptying, struct verdict *v)
 	struct emptying *e = emptying;
 	size_t n;
 
+	if (!may_force(e, v))
+		return false;
 	round_run(e, true);
 	if (e->clients.n_kept_connections == 0 || interrupt_is_pending())
 		return true;
@@ -349,14 +370,16 @@ static int force_run(struct emptying *e, struct wait *w)
 	return code;
 }
 
-int clients_disconnect(struct operation *o, const struct cib_node *n, json *step)
+int clients_disconnect(struct operation *o, const struct cib_node *n, json *step,
+		       disconnect_guard *may_end)
 {
 	struct emptying e = { .clients = { .o = o, .pnn = cib_node_id(n) - 1 },
 			      .report = json_object_new_object(),
 			      .once_free = json_object_new_object(),
 			      .name = text_copy(n->name),
 			      .list_ms = monotonic_ms() + LIST_AT_MS,
-			      .end_ms = monotonic_ms() + grace_ms(o) };
+			      .end_ms = monotonic_ms() + grace_ms(o),
+			      .may_end = may_end };
 	struct wait w = { o->t, UINT64_MAX, "cannot end all connections", NULL };
 	int code;
 

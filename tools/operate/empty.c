@@ -114,7 +114,7 @@ static int plan_run(struct operation *o, const struct spread *s, json *moves, bo
 	code = spread_run(s, &h, moves, failure);
 	n = code == 0 ? cib_node_named(o->state.cib, field_text(o->report, "node", "")) : NULL;
 	if (n != NULL && waits)
-		code = clients_disconnect(o, n, o->report);
+		code = clients_disconnect(o, n, o->report, NULL);
 	code = hold_end(o, &h, code);
 	return code != 0 ? code : await(o, has_no_address, NULL, failure);
 }

@@ -460,7 +460,7 @@ static int node_empty(struct operation *o, const struct cib_node *n, struct hold
 	}
 	if (code == 0) {
 		moves_note(o);
-		code = clients_disconnect(o, cib_node_named(o->state.cib, name), step);
+		code = clients_disconnect(o, cib_node_named(o->state.cib, name), step, NULL);
 	}
 	if (code == 0)
 		code = await(o, may_stop, step, "cannot continue");
