@@ -28,6 +28,13 @@ xmlDoc *addresses_delete(const struct cluster_state *state, json *steps);
 /* Makes that change in the cluster */
 bool resources_delete(const struct operation *o, json *steps, char why[WHY_SIZE]);
 
+/* ---- address_emptied.c. Both take the document, and return it with the rules. ---- */
+
+/* Adds the rule of layout_emptied_rule() for each service address that has none, and that is not in except (or NULL) */
+xmlDoc *emptied_rules_add(xmlDoc *doc, const struct cib *except);
+/* The same for the new addresses, if a node stays empty */
+xmlDoc *emptied_rules_extend(xmlDoc *after, const struct cib *before);
+
 /* ---- address_trial.c ---- */
 
 /* The resource that has the address, or NULL */

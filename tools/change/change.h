@@ -156,6 +156,9 @@ bool pacemaker_modify(const struct operation *o, const char *xpath, xmlNode *cha
 bool pacemaker_constrain(const struct operation *o, xmlNode *constraints, char why[WHY_SIZE]);
 /* Succeeds also if nothing matches */
 bool pacemaker_delete(const struct operation *o, const char *xpath, char why[WHY_SIZE]);
+/* Sets a node attribute that lasts until Pacemaker stops on that node; value NULL deletes it */
+bool pacemaker_set_transient(const struct operation *o, const char *node, const char *name,
+			     const char *value, char why[WHY_SIZE]);
 /* Whether the cluster still has the resources and constraints of that CIB */
 bool pacemaker_is_unchanged(const struct operation *o, xmlDoc *planned_on, char why[WHY_SIZE]);
 /* Applies what differs between the two in one transaction, unless the cluster has changed since `before` was read */

@@ -3,6 +3,7 @@ noinst_LIBRARIES += libchange.a
 libchange_a_SOURCES = \
 	tools/change/address_config.c tools/change/address_config.h \
 	tools/change/address_delete.c \
+	tools/change/address_emptied.c \
 	tools/change/address_trial.c \
 	tools/change/change.h \
 	tools/change/cluster_state.c \

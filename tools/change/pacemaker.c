@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * pacemaker.c: reads and changes the CIB through cibadmin and crm_diff, which every Pacemaker has. Unlike libcib, a
- * program can be given a time limit. XML is passed in files without a name, because it may hold passwords.
+ * pacemaker.c: reads and changes the CIB through cibadmin, crm_diff and attrd_updater, which every Pacemaker has. Unlike
+ * libcib, a program can be given a time limit. XML is passed in files without a name, because it may hold passwords.
  */
 #include "config.h"
 #include "change.h"
@@ -32,8 +32,8 @@ struct tool tool_brief(const struct operation *o)
 	return brief;
 }
 
-static bool cibadmin_change(unsigned int limit_ms, const char *const *argv, const char *input,
-			    char why[WHY_SIZE])
+static bool program_run(unsigned int limit_ms, const char *const *argv, const char *input,
+			char why[WHY_SIZE])
 {
 	struct run r = run_program(argv, slice_of(input, strlen(input)), limit_ms);
 
@@ -65,7 +65,7 @@ bool pacemaker_modify(const struct operation *o, const char *xpath, xmlNode *cha
 {
 	const char *const argv[] = { "cibadmin", "--modify", "--xpath", xpath, "--xml-pipe", NULL };
 	char *xml = edit_text(change);
-	bool is_done = cibadmin_change(answer_ms(o), argv, xml, why);
+	bool is_done = program_run(answer_ms(o), argv, xml, why);
 
 	free(xml);
 	return is_done;
@@ -88,7 +88,19 @@ bool pacemaker_delete(const struct operation *o, const char *xpath, char why[WHY
 		"cibadmin", "--delete-all", "--force", "--xpath", xpath, NULL
 	};
 
-	return cibadmin_change(answer_ms(o), argv, "", why);
+	return program_run(answer_ms(o), argv, "", why);
+}
+
+bool pacemaker_set_transient(const struct operation *o, const char *node, const char *name,
+			     const char *value, char why[WHY_SIZE])
+{
+	const char *const argv[] = {
+		"attrd_updater", "--node", node,
+		"--name",	 name,	   value != NULL ? "--update" : "--delete",
+		value,		 NULL
+	};
+
+	return program_run(answer_ms(o), argv, "", why);
 }
 
 bool pacemaker_is_unchanged(const struct operation *o, xmlDoc *planned_on, char why[WHY_SIZE])
@@ -121,8 +133,8 @@ static bool patch_apply(const struct operation *o, const char *old, const char *
 	bool is_done = r.failure[0] == '\0';
 
 	if (r.output != NULL && strstr(r.output, "<diff") != NULL)
-		is_done = cibadmin_change(o->patch_ms != 0 ? o->patch_ms : answer_ms(o), apply,
-					  r.output, why);
+		is_done = program_run(o->patch_ms != 0 ? o->patch_ms : answer_ms(o), apply,
+				      r.output, why);
 	else if (!is_done)
 		run_explain(&r, compare[0], why, WHY_SIZE);
 	free(r.output);

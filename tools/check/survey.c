@@ -5,6 +5,7 @@
  *
  *  { "pacemaker": { "nodes": [ { "pnn": 0, "name": "node1", "state": "online" | "lost" | "fenced" | "offline",
  *                                "is_voter": false, "is_standby": false, "is_banned": false, "is_in_maintenance": false,
+ *                                "stays_empty": false (by cotdb addresses empty --until-reboot),
  *                                "cotdb", "smbd", "winbindd": { "is_started": false, "stopped_ms": 5000 (for how long),
  *                                                               "degraded": "why" (by its monitor) }
  *                                   (null: it is not configured, or not meant to run there),

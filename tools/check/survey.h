@@ -11,4 +11,7 @@ json *survey_pacemaker(const struct cib *cib);
 /* Whether the resource is cotdb, or one of Samba's daemons */
 bool is_service(const struct cib_primitive *p);
 
+/* Whether `cotdb addresses empty --until-reboot` keeps the addresses off it */
+bool node_stays_empty(const struct cib_node *node);
+
 #endif

@@ -4,10 +4,12 @@
 #include "survey.h"
 
 #include <string.h>
+#include <strings.h>
 #include <time.h>
 #include "daemon/cib/cib_xml.h"
 #include "lib/exit_reason.h"
 #include "lib/veto.h"
+#include "tools/layout/layout.h"
 
 #define SETUP_COMMAND	 "cotdb setup"
 #define SETUP_HOLD	 "cotdb-setup" /* a meta attribute of an smbd that setup has yet to start */
@@ -143,6 +145,15 @@ static enum cib_presence presence_of(const struct cib *cib, const struct cib_nod
 	return veto_find(vetoes, false) == NULL ? CIB_NODE_LOST : CIB_NODE_OFFLINE;
 }
 
+/* A lost node may have its attributes until it is fenced. Pacemaker's rules ignore the case of a value. */
+bool node_stays_empty(const struct cib_node *node)
+{
+	const char *value = cib_pair_value(node->transient, node->n_transient, LAYOUT_EMPTIED);
+
+	return value != NULL && strcasecmp(value, "true") == 0 &&
+	       cib_node_presence(node) == CIB_NODE_ONLINE;
+}
+
 static json *node_json(const struct cib *cib, const struct cib_node *node)
 {
 	static const char *const states[] = { [CIB_NODE_ONLINE] = "online",
@@ -160,6 +171,7 @@ static json *node_json(const struct cib *cib, const struct cib_node *node)
 	add_bool(to, "is_standby", standby.is != STANDBY_OFF);
 	add_bool(to, "is_banned", standby.is == STANDBY_BANNED);
 	add_bool(to, "is_in_maintenance", standby.hands_off != CIB_MANAGED);
+	add_bool(to, "stays_empty", node_stays_empty(node));
 	json_object_object_add(to, "cotdb", service_json(cib, node, cib_is_cotdb));
 	json_object_object_add(to, "smbd", service_json(cib, node, cib_is_smbd));
 	json_object_object_add(to, "winbindd", service_json(cib, node, runs_winbindd));

@@ -15,6 +15,9 @@
 #define APART_MOST 12
 /* The scores of a set add up. Their sum stays far below the stickiness, so they never move an address that runs. */
 #define APART_SCORE "-5"
+/* It outweighs the stickiness of an address and its followers. With the 1000 of a node that serves and the scores of a
+ * set, the sum is still positive, and so no ban. */
+#define EMPTIED_SCORE "-800"
 
 /* Whether the id is PREFIX and a number */
 static bool is_numbered(const char *id)
@@ -80,6 +83,17 @@ static void own_link_rule_add(struct layout_plan *plan, const char *address)
 
 	(void)layout_link_rule(plan, id, address);
 	free(id);
+}
+
+struct layout_object *layout_emptied_rule(struct layout_plan *plan, const char *address)
+{
+	char *id = text_format("l_%s_emptied", layout_address_stem(address));
+	struct layout_object *o =
+	    layout_rule(plan, id, EMPTIED_SCORE, LAYOUT_EMPTIED, "eq", "true");
+
+	layout_member(o, address);
+	free(id);
+	return o;
 }
 
 static void own_rules_add(struct layout_plan *plan, const struct layout_spec *spec,

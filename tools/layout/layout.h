@@ -259,6 +259,9 @@ struct layout_object *layout_ready_rule(struct layout_plan *plan, const char *id
 					const char *address, const char *smbd_primitive);
 struct layout_object *layout_served_rule(struct layout_plan *plan, const char *id,
 					 const char *address, const char *smbd_primitive);
+/* The address, or its group, avoids the nodes on which this attribute is "true" */
+#define LAYOUT_EMPTIED "cotdb-emptied"
+struct layout_object *layout_emptied_rule(struct layout_plan *plan, const char *address);
 /* most: its clone-max, or 0 */
 struct layout_object *layout_clone(struct layout_plan *plan, const char *id, const char *inner,
 				   long most);

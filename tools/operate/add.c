@@ -171,6 +171,7 @@ int addresses_add(struct operation *o)
 		return code;
 	steps_add(o, &all, steps);
 	after = addresses_insert(&o->state, smbd_find(o->state.cib), steps);
+	after = emptied_rules_extend(after, o->state.cib);
 	code = forecast_make(o, after, &f, why) ? effect_judge(o, &f, steps)
 						: tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
 	transition_end(&f);

@@ -18,8 +18,8 @@ static bool servers_are_known(struct operation *o, const void *end_ms, struct ve
 		struct verdict one = { .why = "" };
 
 		if (monotonic_ms() < *(const uint64_t *)end_ms && runs_smbd(cib, n) &&
-		    cib_hands_off(cib, NULL, n) == CIB_MANAGED && !node_serves_users(o, n, &one) &&
-		    !one.is_final)
+		    !node_stays_empty(n) && cib_hands_off(cib, NULL, n) == CIB_MANAGED &&
+		    !node_serves_users(o, n, &one) && !one.is_final)
 			return not_yet(v, "%s", one.why);
 	}
 	return true;
@@ -39,7 +39,11 @@ bool server_check(struct operation *o, const struct cib_node *n)
 {
 	struct verdict v = { .why = "it is in maintenance" };
 
-	if (cib_hands_off(o->state.cib, NULL, n) == CIB_MANAGED && node_serves_users(o, n, &v))
+	if (node_stays_empty(n))
+		(void)never(&v,
+			    "it stays empty until it reboots, or until cotdb addresses allow %s",
+			    n->name);
+	else if (cib_hands_off(o->state.cib, NULL, n) == CIB_MANAGED && node_serves_users(o, n, &v))
 		return true;
 	say(o, "%s is left out: %s.", n->name, v.why);
 	return false;
@@ -53,7 +57,9 @@ static int moves_run(struct operation *o, const struct spread *s, json *moves)
 	int code;
 
 	hold_init(o, &h, 1);
-	code = hold_end(o, &h, spread_run(s, &h, moves, failure));
+	if ((code = spread_begin(s, &h)) == 0)
+		code = await(o, have_moved, moves, failure);
+	code = hold_end(o, &h, code);
 	return code != 0 ? code : await(o, have_moved, moves, failure);
 }
 

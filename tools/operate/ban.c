@@ -51,6 +51,16 @@ static int plan_report(struct operation *o, const struct hold *h)
 	return is_made ? 0 : tool_fail(o->t, TOOL_EXIT_FAILED, "%s", v.why);
 }
 
+/* A test is no reason to bring clients back to a node that is waiting for its reboot */
+static int ban_run(struct operation *o, struct hold *h, const char *mode, const char *resource)
+{
+	FOR_EACH_MEMBER_NODE (n, o->state.cib) {
+		if (node_stays_empty(n))
+			hold_add(h, resource, n->name, "-INFINITY");
+	}
+	return is_same(mode, "hold") ? hold_begin(o, h) : plan_report(o, h);
+}
+
 int ban_serve(struct operation *o, const char *mode, const char *resource, char *nodes)
 {
 	char why[WHY_SIZE], *rest = NULL;
@@ -64,7 +74,7 @@ int ban_serve(struct operation *o, const char *mode, const char *resource, char 
 	if (!cluster_state_read(o, why))
 		code = tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
 	else
-		code = is_same(mode, "hold") ? hold_begin(o, &h) : plan_report(o, &h);
+		code = ban_run(o, &h, mode, resource);
 	add_text(o->report, "error", code != 0 ? o->t->failure->text : NULL);
 	add_text(o->report, "id", attr_of(xmlFirstElementChild(h.constraints), "id"));
 	add_text(o->report, "end", h.end);

@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * empty.c: cotdb addresses empty, which takes a node's service addresses and clients away before it is rebooted.
+ * empty.c: cotdb addresses empty, which takes a node's service addresses and clients away before it is rebooted; and
+ * cotdb addresses allow.
  *
  * Its constraints only prefer the new nodes, so that an address can come back if these fail while clients are waited for.
+ * With --until-reboot they last only for the moves, and stay_empty.c then keeps the addresses away.
  */
 #include "config.h"
 #include "spread.h"
@@ -41,6 +43,11 @@ bool node_is_emptied(struct operation *o, const struct cib_node *n)
 		!cib_is_active_passive(o->state.cib));
 }
 
+static bool is_until_reboot(const struct operation *o)
+{
+	return o->t->option[TOOL_OPTION_until_reboot] != NULL;
+}
+
 /* The node that is emptied may have a fault */
 static bool is_server(struct operation *o, const struct cib_node *n)
 {
@@ -51,7 +58,6 @@ static int node_find(struct operation *o, const struct cib_node **n)
 {
 	const struct tool_words *words = &o->t->operands;
 	const struct cib *cib = o->state.cib;
-	enum cib_hands_off why;
 
 	*n = words->n > 1 ? cib_node_named(cib, words->word[1])
 			  : cib_node_of(cib, (uint32_t)field_number(cluster_state_picture(o)->own,
@@ -61,16 +67,24 @@ static int node_find(struct operation *o, const struct cib_node **n)
 				 "there is no cluster node '%s'; see cotdb nodes",
 				 words->n > 1 ? words->word[1] : "");
 	add_text(o->report, "node", (*n)->name);
-	if ((why = cib_hands_off(cib, NULL, *n)) != CIB_MANAGED)
+	return 0;
+}
+
+static int node_check(const struct operation *o, const struct cib_node *n)
+{
+	const struct cib *cib = o->state.cib;
+	const enum cib_hands_off why = cib_hands_off(cib, NULL, n);
+
+	if (why != CIB_MANAGED)
 		return tool_fail(o->t, TOOL_EXIT_FAILED,
-				 "Pacemaker moves nothing off %s (%s); end that first", (*n)->name,
+				 "Pacemaker moves nothing off %s (%s); end that first", n->name,
 				 cib_hands_off_text(why));
 	if (cib_is_active_passive(cib))
 		return tool_fail(
 		    o->t, TOOL_EXIT_FAILED,
 		    "smbd runs on one node at a time, and moves with its addresses; put %s on "
 		    "standby instead",
-		    (*n)->name);
+		    n->name);
 	return 0;
 }
 
@@ -85,6 +99,8 @@ static int plan_make(struct spread *s, const struct cib_node *n)
 			    "Pacemaker would not leave %s on another serving node; see cotdb "
 			    "check, or first ban %s from %s",
 			    address_of(p), p->id, n->name);
+	if (code == 0 && is_until_reboot(s->o))
+		code = stay_empty_judge(s, n);
 	return code != 0 ? code : moves_check_gentle(s->o, n);
 }
 
@@ -102,20 +118,32 @@ static bool has_no_address(struct operation *o, const void *unused, struct verdi
 	return true;
 }
 
+static int clients_await(struct operation *o, disconnect_guard *may_end)
+{
+	const struct cib_node *n = cib_node_named(o->state.cib, field_text(o->report, "node", ""));
+
+	return n != NULL ? clients_disconnect(o, n, o->report, may_end) : 0;
+}
+
 static int plan_run(struct operation *o, const struct spread *s, json *moves, bool waits)
 {
 	static const char failure[] = "the addresses have not left";
-	const struct cib_node *n;
+	const bool stays_empty = is_until_reboot(o);
 	struct hold h;
 	int code;
 
-	hold_init(o, &h, 1 + grace_waits(o));
+	hold_init(o, &h, stays_empty ? 2 : 1 + grace_waits(o));
 	hold_claim(o, &h);
-	code = spread_run(s, &h, moves, failure);
-	n = code == 0 ? cib_node_named(o->state.cib, field_text(o->report, "node", "")) : NULL;
-	if (n != NULL && waits)
-		code = clients_disconnect(o, n, o->report, NULL);
+	code = spread_begin(s, &h);
+	if (code == 0 && stays_empty)
+		code = stay_empty_begin(o);
+	if (code == 0)
+		code = await(o, have_moved, moves, failure);
+	if (code == 0 && waits && !stays_empty)
+		code = clients_await(o, NULL);
 	code = hold_end(o, &h, code);
+	if (code == 0 && waits && stays_empty)
+		code = clients_await(o, stay_empty_lasts);
 	return code != 0 ? code : await(o, has_no_address, NULL, failure);
 }
 
@@ -128,17 +156,23 @@ int addresses_empty(struct operation *o)
 	int code;
 
 	if ((code = engine_require(o)) != 0 || (code = cluster_state_await_idle(o)) != 0 ||
-	    (code = node_find(o, &n)) != 0)
+	    (code = node_find(o, &n)) != 0 || (code = node_check(o, n)) != 0)
 		return code;
+	add_bool(o->report, "stays_empty", node_stays_empty(n));
 	waits = runs_smbd(o->state.cib, n) && node_is_emptied(o, n);
 	spread_read(o, &s, is_server);
 	if ((code = plan_make(&s, n)) == 0) {
 		spread_print(&s, moves);
+		if (is_until_reboot(o))
+			say(o,
+			    "Until it reboots, %s then gets an address only if no other node can "
+			    "take it.",
+			    n->name);
 		if (waits)
 			disconnect_announce(o);
 	}
-	if (code == 0 && !is_dry_run(o) && (waits || list_at(moves, 0) != NULL) &&
-	    (code = confirm(o)) == 0)
+	if (code == 0 && !is_dry_run(o) &&
+	    (waits || is_until_reboot(o) || list_at(moves, 0) != NULL) && (code = confirm(o)) == 0)
 		code = plan_run(o, &s, moves, waits);
 	spread_end(&s);
 	if (code == 0 && !is_dry_run(o))
@@ -148,4 +182,19 @@ int addresses_empty(struct operation *o)
 			? ", and no client with open files"
 			: ", but may still have clients, as at its own address");
 	return code;
+}
+
+/* It moves nothing, so it need not wait for Pacemaker or for another command */
+int addresses_allow(struct operation *o)
+{
+	const struct cib_node *n;
+	char why[WHY_SIZE];
+	int code;
+
+	if (o->t->operands.n == 1 && (code = engine_require(o)) != 0)
+		return code;
+	if (!cluster_state_read(o, why))
+		return tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
+	code = node_find(o, &n);
+	return code != 0 ? code : stay_empty_end(o, n);
 }

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-# cotdb addresses add, remove, balance and empty; cotdb rolling-restart; cotdb wait-serving
+# cotdb addresses add, remove, balance, empty and allow; cotdb rolling-restart; cotdb wait-serving
 pkglibexec_PROGRAMS += cotdb-operate
 cotdb_operate_SOURCES = \
 	tools/operate/add.c \
@@ -21,6 +21,7 @@ cotdb_operate_SOURCES = \
 	tools/operate/restart_order.c \
 	tools/operate/spread.c tools/operate/spread.h \
 	tools/operate/spread_run.c \
+	tools/operate/stay_empty.c \
 	tools/operate/together.c \
 	tools/operate/update.c \
 	tools/operate/update_obstacles.c \

@@ -101,20 +101,24 @@ static bool are_deleted(const struct operation *o)
 	       primitive_named(o->state.cib, field_text(step, "resource", "")) == NULL;
 }
 
-/* addresses balance and addresses empty */
-static int addresses_move(struct operation *o, bool is_empty)
+/* addresses balance, empty and allow */
+static int addresses_move(struct operation *o, const char *action)
 {
 	struct tool *t = o->t;
-	const int most = is_empty ? 2 : 1;
+	const bool is_balance = is_same(action, "balance");
+	const int most = is_balance ? 1 : 2;
 	int code = tool_allow_only(t, ~TOOL_SET(interface), "without add");
 
 	if (t->operands.n > most)
 		return tool_fail(t, TOOL_EXIT_USAGE, "addresses %s: unexpected argument '%s'",
-				 t->operands.word[0], t->operands.word[most]);
-	if (code != 0 || is_empty)
+				 action, t->operands.word[most]);
+	if (code != 0 || is_same(action, "empty"))
 		return code != 0 ? code : addresses_empty(o);
-	code = tool_allow_only(t, ~TOOL_SET(grace), "without empty");
-	return code != 0 ? code : addresses_balance(o);
+	code = tool_allow_only(t, ~(TOOL_SET(grace) | TOOL_SET(until_reboot)), "without empty");
+	if (code != 0 || is_balance)
+		return code != 0 ? code : addresses_balance(o);
+	code = tool_allow_only(t, ~TOOL_SET(gentle), "with allow");
+	return code != 0 ? code : addresses_allow(o);
 }
 
 static int addresses_change(struct operation *o)
@@ -124,19 +128,20 @@ static int addresses_change(struct operation *o)
 	bool is_add = is_same(action, "add");
 	int code;
 
-	if (is_same(action, "balance") || is_same(action, "empty"))
-		return addresses_move(o, is_same(action, "empty"));
+	if (is_same(action, "balance") || is_same(action, "empty") || is_same(action, "allow"))
+		return addresses_move(o, action);
 	if (!is_add && !is_same(action, "remove"))
 		return tool_fail(
 		    t, TOOL_EXIT_USAGE,
-		    "addresses: unexpected argument '%s'; use add, remove, balance or empty",
+		    "addresses: unexpected argument '%s'; use add, remove, balance, empty or allow",
 		    action);
 	if (t->operands.n == 1)
 		return tool_fail(t, TOOL_EXIT_USAGE,
 				 "addresses %s: missing argument ADDRESS; see cotdb help addresses",
 				 action);
-	if ((code = tool_allow_only(t, ~(TOOL_SET(gentle) | TOOL_SET(grace)),
-				    "with add or remove")) != 0 ||
+	if ((code =
+		 tool_allow_only(t, ~(TOOL_SET(gentle) | TOOL_SET(grace) | TOOL_SET(until_reboot)),
+				 "with add or remove")) != 0 ||
 	    (!is_add && (code = tool_allow_only(t, ~TOOL_SET(interface), "without add")) != 0))
 		return code;
 	code = is_add ? addresses_add(o) : addresses_remove(o);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * operate.h: cotdb-operate, the program behind `cotdb addresses add|remove|balance|empty`, `cotdb rolling-restart` and
- * `cotdb wait-serving`.
+ * operate.h: cotdb-operate, the program behind `cotdb addresses add|remove|balance|empty|allow`,
+ * `cotdb rolling-restart` and `cotdb wait-serving`.
  */
 #ifndef COTDB_OPERATE_H
 #define COTDB_OPERATE_H
@@ -56,6 +56,17 @@ int clients_disconnect(struct operation *o, const struct cib_node *n, json *step
 bool node_is_emptied(struct operation *o, const struct cib_node *n);
 /* With --gentle, fails if a move of the node's addresses would reset a connection */
 int moves_check_gentle(struct operation *o, const struct cib_node *n);
+
+/* ---- stay_empty.c: --until-reboot, for the report's "node" ---- */
+
+struct spread;
+/* Fails if the rules would do more than the planned moves, or would be a ban */
+int stay_empty_judge(const struct spread *s, const struct cib_node *n);
+/* Both set the report's "stays_empty", and read o->state again */
+int stay_empty_begin(struct operation *o);
+int stay_empty_end(struct operation *o, const struct cib_node *n);
+/* A disconnect_guard: the node still stays empty, and has no address */
+bool stay_empty_lasts(struct operation *o, struct verdict *v);
 
 /* ---- balance.c ---- */
 
@@ -145,6 +156,7 @@ int addresses_add(struct operation *o);
 int addresses_remove(struct operation *o);
 int addresses_balance(struct operation *o);
 int addresses_empty(struct operation *o);
+int addresses_allow(struct operation *o);
 
 /* ---- dns_name.c ---- */
 

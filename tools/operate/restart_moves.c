@@ -34,6 +34,11 @@ static bool is_managed(struct operation *o, const struct cib_node *n)
 	return cib_hands_off(o->state.cib, NULL, n) == CIB_MANAGED;
 }
 
+static bool is_meant_to_have_addresses(struct operation *o, const struct cib_node *n)
+{
+	return is_managed(o, n) && !node_stays_empty(n);
+}
+
 /* except: names of nodes, or NULL */
 static size_t servers_count(struct operation *o, json *except)
 {
@@ -103,6 +108,14 @@ void moves_announce(struct operation *o)
 		    has_detour ? ", those of " : "",
 		    has_detour ? field_text(first, "name", "?") : "", has_detour ? " twice" : "",
 		    field_text(last, "name", "?"));
+	}
+	FOR_EACH_MEMBER_NODE (n, o->state.cib) {
+		if (node_stays_empty(n))
+			say(o,
+			    "Note: %s stays empty, so it has addresses only while no other node "
+			    "can "
+			    "take them.",
+			    n->name);
 	}
 	if (!restart_empties(o))
 		say(o, "Clients reconnect whenever their address moves.");
@@ -218,7 +231,7 @@ int moves_conclude(struct operation *o)
 		if (runs_smbd(o->state.cib, n) && field_count(o->report, "moves") > 0)
 			places_print(o, n);
 	}
-	spread_read(o, &s, is_managed);
+	spread_read(o, &s, is_meant_to_have_addresses);
 	add_bool(o->report, "is_even", spread_is_even(&s));
 	if (!spread_is_even(&s))
 		say(o, "To spread the addresses, at a time when their clients may reconnect again: "

@@ -66,8 +66,8 @@ bool is_companion(const struct spread *s, const struct cib_primitive *p,
 
 /* Prints the moves and whom they hurt, and adds them to the list. */
 void spread_print(const struct spread *s, json *moves);
-/* Begins the hold, and waits for the moves. The spread is invalid afterwards. */
-int spread_run(const struct spread *s, struct hold *h, json *moves, const char *failure);
+/* Begins the hold, and with it the moves. The spread may be invalid afterwards. */
+int spread_begin(const struct spread *s, struct hold *h);
 /* A goal: each address is where its move has led */
 bool have_moved(struct operation *o, const void *moves, struct verdict *v);
 

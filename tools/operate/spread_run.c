@@ -106,12 +106,11 @@ static int gentleness_check(const struct spread *s)
 	return 0;
 }
 
-int spread_run(const struct spread *s, struct hold *h, json *moves, const char *failure)
+int spread_begin(const struct spread *s, struct hold *h)
 {
 	int code = moves_prepare(s, h);
 
-	if (code != 0 || (is_gentle(s->o) && (code = gentleness_check(s)) != 0) ||
-	    (code = hold_begin(s->o, h)) != 0)
+	if (code != 0 || (is_gentle(s->o) && (code = gentleness_check(s)) != 0))
 		return code;
-	return await(s->o, have_moved, moves, failure);
+	return hold_begin(s->o, h);
 }

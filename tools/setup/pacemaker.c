@@ -197,6 +197,7 @@ void pacemaker_compare(struct setup *s)
 	if (s->refusals.n > 0)
 		return;
 	constraints_compare(s, &s->wanted);
+	s->after = emptied_rules_extend(s->after, s->cib);
 	addresses_check(s);
 	problem = layout_problem(&s->wanted, !s->is_dry || s->stage != SETUP_NEW ? LAYOUT_XML
 					     : s->is_pcs			 ? LAYOUT_PCS

@@ -486,6 +486,12 @@ def _(r):
     r.follow("node-standby", about=3)
 
 
+@case("nodes", "node-emptied")
+def _(r):
+    r.c.sh(3, "cotdb addresses empty --until-reboot --yes", 300)
+    r.follow("node-emptied", about=3)
+
+
 @case("nodes", "node-banned")
 def _(r):
     r.c.sh(1, "ctdb ban 600 -n 2 && crm_resource --wait")

@@ -13,7 +13,8 @@
 #include "tools/cotdb/output/status_text.h"
 #include "tools/cotdb/output/table.h"
 
-#define OTHERS_MS 2000U /* for the other nodes; the list is of use without their answers */
+#define OTHERS_MS                                                                                  \
+	2000U /* for the other nodes and Pacemaker; the list is of use without their answers */
 
 static bool is_silent(struct json_object *node)
 {
@@ -80,6 +81,15 @@ static void print_not_serving(struct json_object *status, FILE *out)
 	FOR_EACH_IN (node, field(status, "not_serving"))
 		print_line(out, "%s takes no addresses: %s.", field_text(node, "name", "?"),
 			   field_text(node, "why", "?"));
+}
+
+static void print_staying_empty(struct json_object *nodes, FILE *out)
+{
+	FOR_EACH_IN (node, nodes)
+		print_line(out,
+			   "%s stays empty until it reboots, unless no other node can take an "
+			   "address. To end that: cotdb addresses allow %s",
+			   field_text(node, "name", "?"), field_text(node, "name", "?"));
 }
 
 static void print_addresses(struct json_object *status, FILE *out)
@@ -159,11 +169,12 @@ static bool has_too_few(struct json_object *status, struct json_object *node)
 	return false;
 }
 
-/* Only a node that is ready and runs smbd is meant to have addresses */
+/* Only a node that is ready, runs smbd and was not emptied is meant to have addresses */
 static bool is_uneven(const struct picture *picture, struct json_object *status)
 {
 	FOR_EACH_NODE (n, picture)
-		if (n->readiness == READY && has_too_few(status, n->seen))
+		if (n->readiness == READY && n->role != ROLE_PASSIVE &&
+		    !field_bool(n->cib, "stays_empty", false) && has_too_few(status, n->seen))
 			return true;
 	return false;
 }
@@ -182,35 +193,59 @@ static void other_connections_add(const struct picture *picture, struct json_obj
 	}
 }
 
+/* The nodes that stay empty, for the caller to put; NULL: Pacemaker has not answered */
+static struct json_object *staying_empty_list(const struct picture *picture)
+{
+	struct json_object *nodes;
+
+	if (field(picture->facts, "pacemaker") == NULL)
+		return NULL;
+	nodes = json_object_new_array();
+	FOR_EACH_NODE (n, picture) {
+		struct json_object *node;
+
+		if (!field_bool(n->cib, "stays_empty", false))
+			continue;
+		json_object_array_add(nodes, node = json_object_new_object());
+		add_number(node, "pnn", n->pnn);
+		add_text(node, "name", n->name);
+	}
+	return nodes;
+}
+
 int command_addresses(struct tool *t)
 {
-	struct json_object *status = NULL;
+	struct json_object *status = NULL, *staying_empty;
 	struct picture picture;
 	struct tool brief = *t;
 	int code;
 
 	if (t->operands.n > 0)
 		return command_operate(t);
-	if ((code = tool_allow_only(t, 0, "without add, remove, balance or empty")) != 0 ||
+	if ((code = tool_allow_only(t, 0, "without add, remove, balance, empty or allow")) != 0 ||
 	    (code = ask_status_or_fail(t, &status)) != 0)
 		return code;
 	if (tool_left_ms(t) > OTHERS_MS)
 		brief.deadline_ms = monotonic_ms() + OTHERS_MS;
-	picture_make(&picture, picture_gather(&brief, false));
+	picture_make(&picture, picture_gather(&brief, true));
+	staying_empty = staying_empty_list(&picture);
 	other_connections_add(&picture, status);
 	if (t->is_json) {
 		struct json_object *answer = json_object_new_object();
 
 		json_object_object_add(answer, "addresses",
 				       json_object_get(field(status, "addresses")));
+		json_object_object_add(answer, "staying_empty", json_object_get(staying_empty));
 		code = tool_print_json(t, answer, TOOL_EXIT_OK);
 	} else {
 		print_addresses(status, stdout);
+		print_staying_empty(staying_empty, stdout);
 		if (is_uneven(&picture, status))
 			puts("The addresses are spread unevenly. To move as few as possible: "
 			     "cotdb addresses balance");
 		code = fflush(stdout) == 0 ? TOOL_EXIT_OK : TOOL_EXIT_FAILED;
 	}
+	json_object_put(staying_empty);
 	picture_end(&picture);
 	json_object_put(status);
 	return code;

@@ -220,6 +220,22 @@ static void node_judge(struct judge *j, const struct node *n)
 	}
 }
 
+static void emptied_judge(struct judge *j, const struct node *n)
+{
+	struct instance one = { .node = n->name, .word = n->name };
+	struct names addresses = { .n = 0 };
+
+	if (!field_bool(n->cib, "stays_empty", false))
+		return;
+	FOR_EACH_IN (address, field(j->inside, "addresses"))
+		if (node_has_address(n, address))
+			names_add(&addresses, field_text(address, "address", "?"));
+	if (addresses.n > 0)
+		problem_addf(j, PROBLEM_NODE_EMPTIED, one, "but it has %s now", addresses.text);
+	else
+		problem_add(j, PROBLEM_NODE_EMPTIED, one);
+}
+
 static void links_judge(struct judge *j, const struct node *sender)
 {
 	FOR_EACH_NODE (n, j) {
@@ -296,6 +312,7 @@ void judge_nodes(struct judge *j)
 		/* While Pacemaker may not start it, a stopped daemon has no fault of its own */
 		if (n->state != NODE_STOPPED || !is_start_held)
 			node_judge(j, n);
+		emptied_judge(j, n);
 		links_judge(j, n);
 	}
 	if (j->own == NULL)
