@@ -15,11 +15,14 @@ directory = tempfile.mkdtemp(prefix=b"upgrade-", dir=b"/run")
 for path in [*re.findall(rb"=> (/\S+)", output("ldd", "/usr/sbin/smbd")), b"/usr/sbin/smbd"]:
     data = open(path, "rb").read()
     if old in data or path == b"/usr/sbin/smbd":
-        at = directory + b"/" + os.path.basename(path)
+        at = os.path.realpath(path) + b".new" if "lasting" in sys.argv else directory + b"/" + os.path.basename(path)
         with open(at, "wb") as f:
             f.write(data.replace(old, new))
         os.chmod(at, 0o755)
-        subprocess.run(["mount", "--bind", at, os.path.realpath(path)], check=True)
+        if "lasting" in sys.argv:
+            os.rename(at, os.path.realpath(path))
+        else:
+            subprocess.run(["mount", "--bind", at, os.path.realpath(path)], check=True)
 """
 
 
@@ -32,6 +35,11 @@ def pretend_version(c, k):
 def pretend_build(c, k):
     """The same within one release. Each call makes a further build."""
     c.sh(k, f"python3 - build <<'E'\n{UPGRADE}E")
+
+
+def install_build(c, k):
+    """The same, but it outlasts a reboot. The sandbox needs --writable-usr."""
+    c.sh(k, f"python3 - build lasting <<'E'\n{UPGRADE}E")
 
 
 def expect_updated(c, *nodes):
