@@ -189,12 +189,16 @@ static size_t free_ones_hold(struct emptying *e, bool with_busy)
 /* The list is as of the end */
 static void round_run(struct emptying *e, bool with_busy)
 {
+	uint64_t held_ms;
+
 	if (!clients_read(e, false))
 		return;
 	free_ones_note(e);
+	held_ms = monotonic_ms();
 	if (free_ones_hold(e, with_busy) == 0)
 		return;
-	if (clients_read(e, true)) {
+	/* Any later, a client may have opened a file, and be idle and held again for another command */
+	if (clients_read(e, true) && monotonic_ms() - held_ms < KEPT_IDLE_MS) {
 		(void)node_clients_change(&e->clients, KEPT_END_IF_QUIET, is_free);
 		(void)node_clients_change(&e->clients, KEPT_RESUME, is_not_free);
 	}
