@@ -12,6 +12,7 @@
 #include "config.h"
 #include "node_clients.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include "lib/duration.h"
 #include "lib/monotonic.h"
@@ -22,6 +23,9 @@
 /* The second phase lasts the longer time only for clients that were once seen with nothing open */
 #define MOMENT_MS      15000U
 #define MOMENT_MOST_MS 120000U
+/* A wait that is longer than usual polls as seldom as if a read took this long */
+#define LONG_WAIT_READ_MS 400U
+#define TIME_SIZE	  24
 
 struct emptying {
 	struct node_clients clients;
@@ -29,7 +33,8 @@ struct emptying {
 	char *name;
 	struct verdict unknown; /* why the last read has failed; "": it has not */
 	json *once_free;	/* its members' names are the pids of kept clients */
-	uint64_t list_ms, end_ms;
+	uint64_t begin_ms, end_ms;
+	bool has_listed;
 	uint64_t force_ms;	   /* when the second phase began */
 	disconnect_guard *may_end; /* or NULL */
 };
@@ -55,13 +60,31 @@ unsigned int grace_waits(const struct operation *o)
 	return (grace_ms(o) + MOMENT_MOST_MS) / (o->t->timeout_ms + 1) + 3;
 }
 
+/* Rounds up. A long wait prints each new text, so the unit grows with the time. */
+static const char *time_text(uint64_t ms, char text[TIME_SIZE])
+{
+	const uint64_t s = (ms + 999) / 1000, minutes = (s + 59) / 60;
+
+	if (ms <= GRACE_MS)
+		(void)snprintf(text, TIME_SIZE, "%" PRIu64 " s", s);
+	else if (minutes <= 60)
+		(void)snprintf(text, TIME_SIZE, "%" PRIu64 " min", minutes);
+	else
+		(void)snprintf(text, TIME_SIZE, "%" PRIu64 " h", (minutes + 59) / 60);
+	return text;
+}
+
 void disconnect_announce(const struct operation *o)
 {
+	const char *grace = o->t->option[TOOL_OPTION_grace];
+	char usual[TIME_SIZE];
+
 	say(o,
 	    "Each kept connection is ended when it is idle and has nothing open. If some are left "
-	    "after %g s, "
+	    "after %s%s, "
 	    "%s.",
-	    grace_ms(o) / 1000.0,
+	    grace != NULL ? grace : time_text(GRACE_MS, usual),
+	    grace != NULL && isdigit((unsigned char)grace[strlen(grace) - 1]) ? " s" : "",
 	    is_gentle(o) ? "this command stops"
 	    : o->t->option[TOOL_OPTION_yes] != NULL
 		? "they are reset, each at the best moment that comes"
@@ -213,30 +236,29 @@ static bool is_empty(const struct emptying *e)
 static bool grace_poll(void *emptying, struct verdict *v)
 {
 	struct emptying *e = emptying;
-	uint64_t now_ms = monotonic_ms(), left_s;
+	uint64_t now_ms = monotonic_ms();
+	char left[TIME_SIZE];
 
 	if (e->may_end != NULL && !e->may_end(e->clients.o, v)) {
+		v->read_ms = LONG_WAIT_READ_MS;
 		v->is_final |= now_ms >= e->end_ms;
 		return false;
 	}
 	round_run(e, false);
-	v->read_ms += monotonic_ms() - now_ms;
-	now_ms = monotonic_ms();
+	v->read_ms = monotonic_ms() - now_ms;
+	now_ms += v->read_ms;
 	if (is_empty(e) || now_ms >= e->end_ms)
 		return true;
-	left_s = (e->end_ms - now_ms + 999) / 1000;
-	if (now_ms >= e->list_ms) {
-		e->list_ms = UINT64_MAX;
-		say(e->clients.o, "%s: waiting up to %" PRIu64 " s for these clients:", e->name,
-		    left_s);
+	if (now_ms - e->begin_ms >= GRACE_MS && v->read_ms < LONG_WAIT_READ_MS)
+		v->read_ms = LONG_WAIT_READ_MS;
+	time_text(e->end_ms - now_ms, left);
+	if (!e->has_listed && now_ms - e->begin_ms >= LIST_AT_MS) {
+		e->has_listed = true;
+		say(e->clients.o, "%s: waiting up to %s for these clients:", e->name, left);
 		left_report(e);
 	}
-	/* Each new text is printed, so a wait of hours has no countdown */
-	if (e->may_end != NULL)
-		return not_yet(v, "%zu client%s left on %s", e->clients.n,
-			       e->clients.n == 1 ? " is" : "s are", e->name);
-	return not_yet(v, "%zu client%s left on %s, for %" PRIu64 " s at most", e->clients.n,
-		       e->clients.n == 1 ? " is" : "s are", e->name, left_s);
+	return not_yet(v, "%zu client%s left on %s, for %s at most", e->clients.n,
+		       e->clients.n == 1 ? " is" : "s are", e->name, left);
 }
 
 /* ---- by force ---- */
@@ -381,7 +403,7 @@ int clients_disconnect(struct operation *o, const struct cib_node *n, json *step
 			      .report = json_object_new_object(),
 			      .once_free = json_object_new_object(),
 			      .name = text_copy(n->name),
-			      .list_ms = monotonic_ms() + LIST_AT_MS,
+			      .begin_ms = monotonic_ms(),
 			      .end_ms = monotonic_ms() + grace_ms(o),
 			      .may_end = may_end };
 	struct wait w = { o->t, UINT64_MAX, "cannot end all connections", NULL };

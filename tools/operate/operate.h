@@ -42,8 +42,8 @@ bool grace_read(const struct tool *t, unsigned int *ms);
 unsigned int grace_waits(const struct operation *o);
 /* Prints what clients_disconnect() will do */
 void disconnect_announce(const struct operation *o);
-/* Whether connections may be ended now. It has to be asked before each round that ends any, above all by force. If not,
- * the wait goes on until --grace is over, unless the verdict is final. Its read_ms slows the polls down. */
+/* Whether connections may be ended now. It has to be asked before each round that ends any. If not,
+ * the wait goes on until --grace is over, unless the verdict is final. */
 typedef bool disconnect_guard(struct operation *o, struct verdict *v);
 /* Ends each connection that the node keeps when that loses nothing, and the rest after --grace. Sets the step's "emptied".
  * Borrows nothing from o->state. may_end is NULL if a hold keeps other commands out. */

@@ -13,9 +13,6 @@
 #include "config.h"
 #include "spread.h"
 
-/* Cheaper than the usual pace, and still often enough to find a client idle */
-#define LONG_WAIT_READ_MS 500U
-
 /* ---- what it would do ---- */
 
 static xmlNode *status_of(xmlDoc *doc, const struct cib_node *n)
@@ -234,7 +231,6 @@ bool stay_empty_lasts(struct operation *o, struct verdict *v)
 	struct cib *cib = NULL;
 	const bool lasts = pacemaker_read(o, &cib, v->why) && node_judge(o, cib, v);
 
-	v->read_ms = LONG_WAIT_READ_MS;
 	cib_free(cib);
 	return lasts;
 }
