@@ -31,7 +31,7 @@ struct place {
 struct traffic {
 	uint64_t bytes_received, bytes_acknowledged;
 	uint64_t bytes_written; /* by smbd, whether or not they have been sent */
-	uint32_t pure_acks, segments_sent;
+	uint32_t pure_acks, segments_sent, segments_received;
 	uint32_t round_trip_ms;
 	uint32_t silent_ms; /* since the last data, in either direction */
 	bool awaits_ack;
@@ -53,7 +53,8 @@ struct flow {
 		LIST_ENTRY(flow) link;
 		uint64_t due_ms; /* 0: none is under way */
 		bool is_probing, has_sent;
-		uint64_t bytes_written; /* when the probing began */
+		uint64_t bytes_written;	    /* when the probing began */
+		uint32_t segments_received; /* when the deadline began */
 		struct traffic last;
 		struct keepalive smbds;
 	} proof;

@@ -8,7 +8,8 @@
  *
  * A client in the middle of a large write has nothing to acknowledge, and gets no probe. What it sends proves nothing
  * yet, because it may have been in a router's queue since before the move; so may an ACK for older data. But without
- * our answers, TCP sends no more than one window. So the deadline begins anew whenever the transfer advances.
+ * our answers, TCP sends no more than one window. So the deadline begins anew whenever the transfer advances. After a lost
+ * packet it does not for as long as that queue is, so a flow of segments counts too.
  *
  * The kernel sends no probe while data is unacknowledged (tcp_keepalive_timer() of Linux), and after a long fencing its
  * next retransmission may be a minute away. So the client has time until something has been sent.
@@ -26,8 +27,10 @@
 #define RETRANSMIT_MS 120000U /* TCP_RTO_MAX of Linux */
 /* A distant client gets this many round trips more, in which TCP can repeat a lost packet twice */
 #define ROUND_TRIPS 8U
-#define PROBES_MAX  127 /* MAX_TCP_KEEPCNT of Linux */
-#define REMINDER_S  15
+/* More than a client repeats before a deadline if it hears nothing, since it doubles its pauses */
+#define FLOW_SEGMENTS 8U
+#define PROBES_MAX    127 /* MAX_TCP_KEEPCNT of Linux */
+#define REMINDER_S    15
 
 static LIST_HEAD(, flow) proving;
 
@@ -79,6 +82,7 @@ static void deadline_begin(struct flow *f, const struct traffic *now)
 {
 	f->proof.due_ms = monotonic_ms() + FORWARD_PROOF_MS - ANNOUNCED_MS + distance_ms(now);
 	f->proof.has_sent = false;
+	f->proof.segments_received = now->segments_received;
 }
 
 /* The count is Linux's largest, so that smb.conf's does not end the connection before the deadline */
@@ -114,7 +118,8 @@ static int proof_step(struct flow *f, uint64_t now_ms)
 		return 1;
 	f->proof.last = now;
 	if (now.bytes_received != last.bytes_received ||
-	    now.bytes_acknowledged != last.bytes_acknowledged)
+	    now.bytes_acknowledged != last.bytes_acknowledged ||
+	    now.segments_received - f->proof.segments_received >= FLOW_SEGMENTS)
 		deadline_begin(f, &now);
 	if (!f->proof.has_sent && now.segments_sent != last.segments_sent) {
 		f->proof.has_sent = true;

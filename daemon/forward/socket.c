@@ -126,6 +126,7 @@ int socket_traffic(struct flow *f, struct traffic *t)
 		.bytes_acknowledged = info.tcpi_bytes_acked,
 		.bytes_written = info.tcpi_bytes_acked + (uint64_t)unacknowledged,
 		.segments_sent = info.tcpi_segs_out,
+		.segments_received = info.tcpi_segs_in,
 		.round_trip_ms = info.tcpi_rtt / 1000,
 		.awaits_ack = info.tcpi_unacked > 0,
 		.pure_acks = info.tcpi_segs_in - info.tcpi_data_segs_in,

@@ -2,6 +2,7 @@
 """slow_link.py: smbclient in a home office, behind a router whose link is slow and long, and loses packets."""
 import contextlib
 import fcntl
+import json
 import os
 import subprocess
 from collections.abc import Iterator
@@ -23,6 +24,11 @@ class SlowLink:
         for k in range(1, c.n + 1):     # so that the router counts, delays and loses single packets
             c.sh(k, "ip link set eth0 gso_max_segs 1")
         subprocess.run(self.argv("ip", "link", "set", "far", "gso_max_segs", "1"), check=True)
+
+    def queued_s(self) -> float:
+        """How long a packet to the nodes waits now"""
+        shaper, = json.loads(self.c.sandbox("client", "tc", "-s", "-j", "qdisc", "show", "dev", "br0"))
+        return shaper["backlog"] / shaper["options"]["rate"]
 
     def argv(self, *argv: str) -> list[str]:
         return ["nsenter", f"--net=/proc/{os.getpid()}/fd/{self.network}", *argv]

@@ -24,6 +24,21 @@ def test_upload_with_one_long_write(cluster):
 
 
 @pytest.mark.long
+@pytest.mark.seconds(600)
+def test_lost_packet_behind_a_long_queue(cluster):
+    """Its retransmission waits in the router for seconds, and meanwhile only later packets arrive."""
+    c = begin(2)
+    link = SlowLink(c, "1mbit", queue_ms=6000)
+    with link.transfer("put", "up", 30 * MB) as upload:
+        c.wait("the queue is long", lambda: link.queued_s() > 3.5, 120, 0.5)
+        c.sandbox("client", "nft", "add table bridge loss { chain in { type filter hook postrouting priority 0; "
+                  "oifname v2 ip saddr 10.78.0.2 limit rate 1/hour burst 1 packets drop; }; }")
+        move(c, IPV4, 2)
+        expect_throughout(DISTANT_PROOF_S, lambda: upload.poll() is None)
+    assert resets(c, 1) == []
+
+
+@pytest.mark.long
 @pytest.mark.seconds(3000)
 def test_distant_clients_that_lose_packets(cluster):
     """MOVES in the environment makes it longer. The address leaves the clients' node for either of two others."""
