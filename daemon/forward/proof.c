@@ -18,6 +18,7 @@
 #include "forward.h"
 
 #include <errno.h>
+#include <sys/param.h>
 #include "lib/monotonic.h"
 
 /* By then the new node has announced the address three times (tickle.c), so the client's packets go there */
@@ -28,27 +29,28 @@
 /* A distant client gets this many round trips more, in which TCP can repeat a lost packet twice */
 #define ROUND_TRIPS 8U
 /* More than a client repeats before a deadline if it hears nothing, since it doubles its pauses */
-#define FLOW_SEGMENTS 8U
-#define PROBES_MAX    127 /* MAX_TCP_KEEPCNT of Linux */
-#define REMINDER_S    15
+#define FLOW_SEGMENTS  8U
+#define PROBES_MAX     127   /* MAX_TCP_KEEPCNT of Linux */
+#define INTERVAL_MAX_S 32767 /* MAX_TCP_KEEPINTVL */
+#define REMINDER_S     15
 
 static LIST_HEAD(, flow) proving;
 
 /*
  * A firewall such as ufw lets a kept connection's packets in only while connection tracking knows them. If it has
  * forgotten, any packet from here reminds it (tcp_new() of Linux, with nf_conntrack_tcp_loose). So probes go on after the
- * proof. Their count grows, so that a silent client is given up about as late as smb.conf says.
+ * proof. They are so many that a silent client is given up no sooner than before.
  */
 static void probing_end(struct flow *f)
 {
 	struct keepalive k = f->proof.smbds;
+	const int rest_s = k.idle_s + k.count * k.interval_s - REMINDER_S;
 
-	if (k.idle_s > REMINDER_S && k.interval_s > 0) {
-		k.count += (k.idle_s - REMINDER_S + k.interval_s - 1) / k.interval_s;
+	if (k.idle_s > REMINDER_S) {
 		k.idle_s = REMINDER_S;
+		k.interval_s = MIN(MAX(k.interval_s, rest_s / PROBES_MAX + 1), INTERVAL_MAX_S);
+		k.count = MIN(rest_s / k.interval_s + 1, PROBES_MAX);
 	}
-	if (!k.is_on || k.count > PROBES_MAX)
-		k.count = PROBES_MAX;
 	k.is_on = 1;
 	(void)socket_keepalive(f, &k, NULL);
 }
