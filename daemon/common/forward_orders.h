@@ -13,10 +13,10 @@ enum forward_order {
 	FORWARD_OWN,   /* this process of this node serves it, also when the address is elsewhere */
 	FORWARD_OTHER, /* the node with this next hop serves it */
 	FORWARD_PROVE, /* FORWARD_BROKEN follows, unless the client answers in time */
-	FORWARD_HOLD, /* drop its requests, if it is idle. FORWARD_QUIET or FORWARD_RESUMED follows. */
+	FORWARD_HOLD,  /* drop its requests. FORWARD_QUIET or FORWARD_RESUMED follows. */
 	FORWARD_RESUME,
 	FORWARD_CONFIRM, /* FORWARD_STILL_QUIET or FORWARD_RESUMED follows */
-	FORWARD_HOLD_BUSY, /* as FORWARD_HOLD, but it need not be idle, and may send requests meanwhile */
+	FORWARD_HOLD_IDLE, /* as FORWARD_HOLD, if it is idle and stays so. Release 0.6 ignores this. */
 };
 
 enum forward_verdict {

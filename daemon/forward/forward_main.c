@@ -167,8 +167,8 @@ static bool order_take(struct cursor *c)
 		verdict_send(&wanted, order == FORWARD_PROVE ? FORWARD_BROKEN : FORWARD_RESUMED);
 	else if (order == FORWARD_PROVE)
 		proof_begin(f);
-	else if (order == FORWARD_HOLD || order == FORWARD_HOLD_BUSY)
-		hold_begin(f, order == FORWARD_HOLD);
+	else if (order == FORWARD_HOLD || order == FORWARD_HOLD_IDLE)
+		hold_begin(f, order == FORWARD_HOLD_IDLE);
 	else if (order == FORWARD_CONFIRM)
 		hold_confirm(f);
 	else if (order == FORWARD_RESUME)

@@ -353,7 +353,7 @@ static size_t change_apply(struct kept *k, enum kept_change change, const struct
 	if ((change == KEPT_HOLD || change == KEPT_HOLD_BUSY) && client_tcp_at(cl, 1) == NULL) {
 		x->keeping = CONN_HELD;
 		forwarding_order(k->forwarding,
-				 change == KEPT_HOLD ? FORWARD_HOLD : FORWARD_HOLD_BUSY, x);
+				 change == KEPT_HOLD ? FORWARD_HOLD_IDLE : FORWARD_HOLD, x);
 	} else if (change == KEPT_END_IF_QUIET && x->keeping == CONN_QUIET) {
 		forwarding_order(k->forwarding, FORWARD_CONFIRM, x);
 	} else if (x->keeping != CONN_KEPT) {
