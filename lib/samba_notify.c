@@ -3,6 +3,7 @@
 #include "samba_notify.h"
 
 #include <errno.h>
+#include <time.h>
 
 /* ---- the header: message_hdr_put(), source3/lib/messages_util.c ---- */
 
@@ -46,8 +47,8 @@ static bool block_read(struct cursor *in, struct slice *block)
 	return !cursor_le64(in, &len) && len <= in->left && !cursor_bytes(in, (size_t)len, block);
 }
 
-/* An entry has a struct notifyd_instance for each handle, in the host's layout. It begins with a server_id. The rest
- * differs between versions, so these are searched for. A wrong find lacks the random unique_id of a real process. */
+/* An entry has a struct notifyd_instance for each handle, in the host's layout. It begins with a server_id and a
+ * time. The rest differs between versions, so these are searched for. A wrong find lacks the random unique_id of a real process. */
 static void entry_visit(struct slice path, struct slice entry, uint32_t pnn,
 			samba_watch_visit *visit, void *arg)
 {
@@ -56,15 +57,19 @@ static void entry_visit(struct slice path, struct slice entry, uint32_t pnn,
 	do {
 		struct cursor in = at;
 		struct samba_process p = { 0 };
+		struct timespec since;
+		struct slice bytes;
 		uint32_t task;
 		uint64_t pid;
 
 		if (cursor_u64(&in, &pid) || cursor_u32(&in, &task) || cursor_u32(&in, &p.pnn) ||
-		    cursor_u64(&in, &p.unique_id))
+		    cursor_u64(&in, &p.unique_id) || cursor_bytes(&in, sizeof(since), &bytes))
 			return;
+		memcpy(&since, bytes.p, sizeof(since));
 		p.pid = (int32_t)(pid & INT32_MAX);
 		if (pid > 0 && pid <= INT32_MAX && task == 0 && p.pnn == pnn)
-			visit(arg, path, &p);
+			visit(arg, path, &p,
+			      (uint64_t)since.tv_sec * 1000000 + (uint64_t)since.tv_nsec / 1000);
 	} while (!cursor_skip(&at, sizeof(uint32_t)));
 }
 

@@ -65,6 +65,7 @@ bool samba_open_next(struct samba_entries *opens, struct samba_open *open)
 	    cursor_le64(&in, &seconds) || cursor_le32(&in, &microseconds) || cursor_skip(&in, 8) ||
 	    cursor_le32(&in, &open->uid) || cursor_le16(&in, &flags))
 		return false;
+	open->opened_us = seconds * 1000000 + microseconds;
 	open->is_persistent = (flags & FLAG_PERSISTENT) != 0;
 	open->may_delete = (access & ACCESS_DELETE) != 0;
 	open->may_cache = (op_type & (OP_EXCLUSIVE | OP_LEASE)) != 0;

@@ -15,6 +15,7 @@ struct samba_entries {
 struct samba_open {
 	struct samba_process process; /* pid 0: the handle is disconnected */
 	uint32_t uid;
+	uint64_t opened_us; /* since 1970, by its node's clock */
 	bool is_persistent;
 	bool may_delete; /* as it has to for a delete-on-close, which Samba keeps elsewhere */
 	bool may_cache;	 /* it has an exclusive oplock, or a lease of any kind */

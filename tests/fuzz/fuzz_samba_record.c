@@ -37,10 +37,12 @@ static void entries_try(struct slice data)
 			abort();
 }
 
-static void watch_try(void *message, struct slice path, const struct samba_process *p)
+static void watch_try(void *message, struct slice path, const struct samba_process *p,
+		      uint64_t uptime_us)
 {
 	const struct slice *data = &((const struct samba_message *)message)->data;
 
+	(void)uptime_us;
 	if (p->pid <= 0 || path.p < data->p || path.p + path.len > data->p + data->len)
 		abort();
 }

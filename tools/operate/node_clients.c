@@ -70,11 +70,11 @@ static void client_free(struct node_client *client)
 static bool only_watches(struct node_clients *c, const struct samba_open *open,
 			 const struct samba_file *file)
 {
-	if (open->may_delete || file->is_stream)
+	if (open->may_delete || file->is_stream || c->watches.booted_us == 0)
 		return false;
-	if (c->watches.counts == NULL)
+	if (c->watches.lists == NULL)
 		watches_read(&c->watches, c->o, c->pnn, !c->only_quiet);
-	return watches_take(&c->watches, &open->process, file);
+	return watches_take(&c->watches, open, file);
 }
 
 static void open_note(struct node_clients *c, struct node_client *client, struct slice data,
@@ -177,6 +177,7 @@ static bool kept_read(struct node_clients *c, struct cotdb *h, struct verdict *w
 		return never(why, "its daemon does not answer, or is release 0.5 or older");
 	c->n_kept_connections = field_number(kept, "count", 0);
 	c->is_release_0_6 = field(kept, "idle_ms") == NULL;
+	c->watches.booted_us = field_number(kept, "booted_us", 0);
 	FOR_EACH_IN (one, field(kept, "list")) {
 		const struct samba_process p = { (int32_t)field_number(one, "pid", 0), c->pnn, 0,
 						 0 };

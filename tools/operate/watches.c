@@ -5,6 +5,9 @@
  * No database has the watches. smbd registers a handle with its node's notifyd at the first notify, until the handle is
  * closed (change_notify_create(), source3/smbd/notify.c). This asks for that list as `smbstatus --notify` does, which
  * itself reaches only the local notifyd, and cannot be relied on after an update (census.c).
+ *
+ * If a watched directory is renamed, its entry outlives the handle, because smbd removes it under the new name
+ * (fsp_unbind_smb(), source3/smbd/files.c). So a watch accounts only for a handle that was opened before it.
  */
 #include "config.h"
 #include "watches.h"
@@ -20,9 +23,16 @@
 #define BROADCAST_MS	1500U
 #define SEARCH_AGAIN_MS 5000U
 #define ANSWER_MS	1000U
+#define SAME_PATH_MAX	64U /* further watches of a process and path are not counted */
 #define KEY_SIZE	32
 /* Differs from the srvid of a traverse, which may be under way (ask_records.c) */
 #define OWN_SRVID (CTDB_SRVID_TOOL | UINT64_C(1) << 32 | (uint64_t)getpid())
+
+/* Those of one process and path */
+struct watch_list {
+	uint64_t *since_us; /* since 1970 */
+	size_t n;
+};
 
 /* ---- the list ---- */
 
@@ -42,47 +52,59 @@ static const xmlChar *path_key(char *path)
 	return BAD_CAST path;
 }
 
-static void watch_add(void *watches, struct slice name, const struct samba_process *p)
+static void watch_add(void *watches, struct slice name, const struct samba_process *p,
+		      uint64_t uptime_us)
 {
 	char key[KEY_SIZE], *path;
 	struct watches *w = watches;
-	size_t *count;
+	struct watch_list *list;
 
 	if (name.len >= PATH_MAX)
 		return;
 	path = text_format("%.*s", (int)name.len, (const char *)name.p);
-	count = xmlHashLookup2(w->counts, process_key(p, key), path_key(path));
-	if (count == NULL) {
-		count = zeroed(1, sizeof(*count));
-		if (xmlHashAddEntry2(w->counts, BAD_CAST key, BAD_CAST path, count) != 0)
+	list = xmlHashLookup2(w->lists, process_key(p, key), path_key(path));
+	if (list == NULL) {
+		list = zeroed(1, sizeof(*list));
+		if (xmlHashAddEntry2(w->lists, BAD_CAST key, BAD_CAST path, list) != 0)
 			abort();
 	}
-	++*count;
 	free(path);
+	if (list->n == SAME_PATH_MAX)
+		return;
+	if ((list->since_us = reallocarray(list->since_us, list->n + 1, sizeof(uint64_t))) == NULL)
+		abort();
+	list->since_us[list->n++] = w->booted_us + uptime_us;
 }
 
-bool watches_take(struct watches *w, const struct samba_process *p, const struct samba_file *file)
+/* It takes the oldest that fits, which leaves the newer ones for newer handles */
+bool watches_take(struct watches *w, const struct samba_open *open, const struct samba_file *file)
 {
 	char key[KEY_SIZE], *path = text_format("%s/%s", file->directory, file->path);
-	size_t *count = xmlHashLookup2(w->counts, process_key(p, key), path_key(path));
+	struct watch_list *list =
+	    xmlHashLookup2(w->lists, process_key(&open->process, key), path_key(path));
+	uint64_t *best = NULL;
 
 	free(path);
-	if (count == NULL || *count == 0)
-		return false;
-	--*count;
-	return true;
+	for (size_t i = 0; list != NULL && i < list->n; i++)
+		if (list->since_us[i] >= open->opened_us &&
+		    (best == NULL || list->since_us[i] < *best))
+			best = &list->since_us[i];
+	if (best != NULL)
+		*best = list->since_us[--list->n];
+	return best != NULL;
 }
 
-static void count_free(void *count, const xmlChar *unused)
+static void list_free(void *list, const xmlChar *unused)
 {
 	(void)unused;
-	free(count);
+	free(((struct watch_list *)list)->since_us);
+	free(list);
 }
 
 void watches_end(struct watches *w)
 {
-	xmlHashFree(w->counts, count_free);
-	w->counts = NULL;
+	xmlHashFree(w->lists, list_free);
+	w->lists = NULL;
 }
 
 /* ---- notifyd ---- */
@@ -144,7 +166,7 @@ void watches_read(struct watches *w, const struct operation *o, uint32_t pnn, bo
 	struct tool t = tool_brief(o);
 	struct cotdb *h = NULL;
 
-	w->counts = xmlHashCreate(1024);
+	w->lists = xmlHashCreate(1024);
 	may_search &= w->searched_ms == 0 || monotonic_ms() - w->searched_ms >= SEARCH_AGAIN_MS;
 	if ((w->notifyd == 0 && !may_search) || ask_connect(&t, &h) != 0)
 		return;
@@ -153,7 +175,7 @@ void watches_read(struct watches *w, const struct operation *o, uint32_t pnn, bo
 	if (w->notifyd != 0 && !notifyd_ask(w, h, pnn)) {
 		w->notifyd = 0;
 		watches_end(w);
-		w->counts = xmlHashCreate(1);
+		w->lists = xmlHashCreate(1);
 	}
 	cotdb_close(h);
 }

@@ -6,12 +6,13 @@
  * KEPT:
  *  { "count": 1, "list": [ { "pid": 300, "client": "192.0.2.77", "client_port": 40000, "address": "192.0.2.10",
  *                            "state": "served" | "held" | "quiet" }, ... (KEPT_CHANGE_MAX at most) ],
- *    "idle_ms": KEPT_IDLE_MS (absent in release 0.6) }
+ *    "idle_ms": KEPT_IDLE_MS, "booted_us": 1700000000000000 (since 1970; release 0.6 has neither) }
  *
  * KEPT_CHANGE takes u32 enum kept_change, and to the end u32 pids. One without a kept connection is ignored.
  */
 #include "control_handlers.h"
 
+#include <time.h>
 #include "daemon/engine/addresses/connections.h"
 #include "lib/json_add.h"
 
@@ -44,6 +45,17 @@ static json *kept_json(const struct client *cl, const struct conn *x)
 	return to;
 }
 
+/* When CLOCK_BOOTTIME was 0. In this order it is never too early, which would make a watch seem older than its handle. */
+static uint64_t booted_us(void)
+{
+	struct timespec up, now;
+
+	(void)clock_gettime(CLOCK_BOOTTIME, &up);
+	(void)clock_gettime(CLOCK_REALTIME, &now);
+	return (uint64_t)((int64_t)(now.tv_sec - up.tv_sec) * 1000000 +
+			  (now.tv_nsec - up.tv_nsec) / 1000);
+}
+
 int32_t control_kept(struct control_request *r, struct control_answer *a)
 {
 	json *to = json_object_new_object(), *list = add_list(to, "list");
@@ -60,6 +72,7 @@ int32_t control_kept(struct control_request *r, struct control_answer *a)
 	}
 	add_number(to, "count", n);
 	add_number(to, "idle_ms", KEPT_IDLE_MS);
+	add_number(to, "booted_us", booted_us());
 	return control_answer_json(a, to);
 }
 

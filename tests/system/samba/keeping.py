@@ -74,10 +74,11 @@ class Holder:
                                            smb3.SHARE_ALL, smb3.OPEN_IF, 0, smb3.HEADER.size + 56, len(path), 0, 0)
                   + path)
 
-    def watch(self, directory: str) -> None:
+    def watch(self, directory: str) -> bytes:
         status, handle = self.smb.open(directory, smb3.SHARE_ALL, access=LIST, options=DIRECTORY)
         assert status == OK
         self.send(CHANGE_NOTIFY, struct.pack("<HHI16sI4x", 32, 0, 4096, handle, 1))
+        return handle
 
     def works(self) -> bool:
         """Large packets in both directions"""

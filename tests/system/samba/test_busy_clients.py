@@ -12,7 +12,7 @@ import pytest
 from keeping import IPV4, IPV6, LIST, Holder, add_ipv6, begin, far_sockets, move, wait_keeping
 from operating import cotdb
 from smb import smbd
-from smb2 import DIRECTORY, OK
+from smb2 import DELETE, DIRECTORY, OK
 from test_empty import browser, left, opened, wait_ended
 import smb3
 
@@ -139,6 +139,21 @@ def test_rare_moments_and_doubts(cluster):
 
 
 @pytest.mark.long
+def test_watch_of_a_renamed_directory(cluster):
+    """notifyd keeps it under the old name, where it must not excuse a later handle."""
+    c = begin(2)
+    client = Holder(c, IPV4, has_file=False)
+    watching = client.watch("out")
+    renaming = opened(client, "out", access=DELETE, options=DIRECTORY)
+    assert client.smb.rename(renaming, "out.old") == OK and client.smb.close(renaming) == OK
+    client.smb.close(watching)      # one of two answers is the notify's
+    client.smb.receive(int.from_bytes(client.smb.receive(4), "big"))
+    opened(client, "out", access=LIST, options=DIRECTORY)
+    assert "/clusterfs/share/out\\" in c.sh(1, "smbstatus --notify")
+    assert left(cotdb(c, 1, "addresses empty --gentle --grace 8s --yes", 1)["emptied"]) == [(["out"], 0, True)]
+
+
+@pytest.mark.long
 def test_request_during_the_hold(cluster):
     def state(change=0):
         return c.sh(1, f"{CHANGE}{change}").strip()
@@ -167,14 +182,14 @@ def test_node_of_release_0_6(cluster, monkeypatch):
     c.sandbox("install", c.name(2), new)
     c.online(2, wait=True)
     c.sh(2, "cotdb wait-serving", 200)
-    watcher, job = browser(c), Holder(c, IPV4, has_file=False)
+    idle, job = Holder(c, IPV4, has_file=False), Holder(c, IPV4, has_file=False)
     with locking_job(job, 1) as working:
         report = cotdb(c, 2, f"addresses empty {c.name(1)} --gentle --grace 6s --yes", 1)
         assert "release 0.6" in report["error"]["text"] and len(report["emptied"]["left"]) == 2
         assert cotdb(c, 2, f"addresses empty {c.name(1)} --grace 1s --yes")["emptied"]["forced"] == 0
         c.wait("it is disconnected", working.done, 20)
     assert job.file is None
-    wait_ended(c, watcher)
+    wait_ended(c, idle)
 
     # The old command on the new node
     job = Holder(c, IPV4, has_file=False)

@@ -2,6 +2,7 @@
 /* test_samba_record.c: records of locking.tdb, and what only looks like one. samba/top has those of a real smbd. */
 #include <errno.h>
 #include <stdio.h>
+#include <time.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -210,9 +211,10 @@ static void test_ipv6_channel(void **state)
 	assert_false(samba_channel_next(&record, &channel));
 }
 
-static void watch_note(void *seen, struct slice path, const struct samba_process *p)
+static void watch_note(void *seen, struct slice path, const struct samba_process *p,
+		       uint64_t uptime_us)
 {
-	if (p->unique_id == 0xabcdef0123456789)
+	if (p->unique_id == 0xabcdef0123456789 && uptime_us == 9000007)
 		(void)snprintf((char *)seen + strlen(seen), 40, "%.*s:%d ", (int)path.len,
 			       (const char *)path.p, (int)p->pid);
 }
@@ -223,7 +225,8 @@ static void watcher_write(struct writer *w, uint64_t pid, uint32_t pnn, size_t r
 	writer_u32(w, 0);
 	writer_u32(w, pnn);
 	writer_u64(w, 0xabcdef0123456789);
-	writer_zero(w, rest_bytes);
+	writer_bytes(w, &(struct timespec){ 9, 7000 }, sizeof(struct timespec));
+	writer_zero(w, rest_bytes - sizeof(struct timespec));
 }
 
 /* Samba 4.17 has larger instances, and 4.25 a header before them */
