@@ -14,6 +14,7 @@
 
 #include <ctype.h>
 #include <inttypes.h>
+#include <sys/param.h>
 #include "lib/duration.h"
 #include "lib/monotonic.h"
 #include "tools/cotdb/top/top.h"
@@ -281,17 +282,16 @@ static bool was_any_free(const struct emptying *e)
 	return false;
 }
 
+/* A moment is short, so these polls do not slow down on a busy node */
 static bool moment_poll(void *emptying, struct verdict *v)
 {
 	struct emptying *e = emptying;
-	const uint64_t begin_ms = monotonic_ms();
 	uint64_t end_ms, now_ms;
 
 	if (!may_force(e, v))
 		return false;
 	round_run(e, true);
 	now_ms = monotonic_ms();
-	v->read_ms = now_ms - begin_ms;
 	end_ms = e->force_ms + (was_any_free(e) ? MOMENT_MOST_MS : MOMENT_MS);
 	if ((e->unknown.why[0] == '\0' && e->clients.n_kept_connections == 0) || now_ms >= end_ms)
 		return true;
@@ -334,8 +334,8 @@ static char *advice_of(const struct emptying *e)
 	for (size_t i = 0; i < e->clients.n; i++) {
 		const struct node_client *client = e->clients.list[i];
 
-		has_direct |= !client->is_kept;
-		has_files |= client->is_kept && client->n_files + client->n_locks > 0;
+		has_direct |= client->uses_node_address;
+		has_files |= !client->uses_node_address && client->n_files + client->n_locks > 0;
 		has_busy |= client->is_kept && client->n_files + client->n_locks == 0;
 	}
 	if (has_direct)
@@ -385,10 +385,20 @@ static int force_confirm(const struct emptying *e)
 static int force_run(struct emptying *e, struct wait *w)
 {
 	const struct operation *o = e->clients.o;
+	uint64_t n_ended = e->clients.n_kept_connections;
 	int code;
 
 	e->force_ms = monotonic_ms();
-	if ((code = wait_for(w, moment_poll, e)) == 0) {
+	code = wait_for(w, moment_poll, e);
+	n_ended -=
+	    e->unknown.why[0] == '\0' ? MIN(n_ended, e->clients.n_kept_connections) : n_ended;
+	add_number(e->report, "ended_busy", n_ended);
+	if (n_ended > 0)
+		say(o,
+		    "%s: connections that ended with nothing open, though perhaps not idle: "
+		    "%" PRIu64,
+		    e->name, n_ended);
+	if (code == 0) {
 		w->end_ms = monotonic_ms() + o->t->timeout_ms;
 		code = wait_for(w, force_poll, e);
 	}
@@ -410,6 +420,7 @@ int clients_disconnect(struct operation *o, const struct cib_node *n, json *step
 	int code;
 
 	json_object_object_add(step, "emptied", e.report);
+	add_number(e.report, "ended_busy", 0);
 	add_number(e.report, "forced", 0);
 	code = wait_for(&w, grace_poll, &e);
 	if (code == 0 && !is_empty(&e))

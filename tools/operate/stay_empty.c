@@ -149,14 +149,12 @@ static bool is_as_wanted(struct operation *o, const void *stays_empty, struct ve
 static int attribute_change(struct operation *o, bool stays_empty, const char *failure)
 {
 	char why[WHY_SIZE];
-	int code = pacemaker_set_transient(o, field_text(o->report, "node", ""), LAYOUT_EMPTIED,
-					   stays_empty ? "true" : NULL, why)
-		       ? await(o, is_as_wanted, &stays_empty, failure)
-		       : tool_fail(o->t, TOOL_EXIT_FAILED, "%s: %s", failure, why);
 
-	if (code == 0)
-		add_bool(o->report, "stays_empty", stays_empty);
-	return code;
+	if (!pacemaker_set_transient(o, field_text(o->report, "node", ""), LAYOUT_EMPTIED,
+				     stays_empty ? "true" : NULL, why))
+		return tool_fail(o->t, TOOL_EXIT_FAILED, "%s: %s", failure, why);
+	add_bool(o->report, "stays_empty", stays_empty);
+	return await(o, is_as_wanted, &stays_empty, failure);
 }
 
 int stay_empty_begin(struct operation *o)

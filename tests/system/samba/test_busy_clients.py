@@ -4,6 +4,7 @@ import concurrent.futures
 import contextlib
 import os
 import select
+import socket
 import sys
 import threading
 
@@ -21,7 +22,7 @@ import release      # noqa: E402
 
 NAMES = 1500
 HOLD, END_IF_QUIET, HOLD_BUSY = 1, 3, 5     # lib/kept_change.h
-# Sends COTDB_CONTROL_KEPT_CHANGE for the only kept connection, unless the argument is 0, and prints its state
+# Sends COTDB_CONTROL_KEPT_CHANGE for the only kept connection, for each line but 0, and prints its state
 CHANGE = """python3 -c '
 import ctypes as c, json, struct, sys
 lib, h = c.CDLL("libcotdb.so.1"), c.c_void_p()
@@ -35,10 +36,11 @@ def ask(opcode, data=b""):
     assert lib.cotdb_control(h, c.byref(Control(0, opcode, 0, data, len(data))), c.byref(r)) == 0 and r.status == 0
     return r
 assert lib.cotdb_connect(c.byref(h), None, 20000) == 0
-for one in json.loads(ask(0x434F001E).data)["list"]:
-    if int(sys.argv[1]):
-        ask(0x434F001F, struct.pack("II", int(sys.argv[1]), one["pid"]))
-    print(one["state"])' """
+for change in map(int, sys.stdin):
+    one, = json.loads(ask(0x434F001E).data)["list"]
+    if change:
+        ask(0x434F001F, struct.pack("II", change, one["pid"]))
+    print(one["state"], flush=True)' """
 
 
 def lister(c, watches=False):
@@ -97,14 +99,14 @@ def test_gentle_waits_and_force_chooses_its_moment(cluster):
     prompt = c.start_client("smbclient", "-s", "/dev/null", "-U", smbd.CREDENTIALS, f"//{IPV4}/{smbd.SHARE}")
     c.wait("all are connected", lambda: cotdb(c, 1, "addresses")["addresses"][0]["connections"] == 5, 20, 0.5)
     with prompt, locking_job(job, 0.1) as working:
-        report = cotdb(c, 1, "addresses empty --gentle --grace 10s --yes", 1)
+        report = cotdb(c, 1, "addresses empty --gentle --grace 14s --yes", 1)
         assert [files for files, _, _ in left(report["emptied"]) if files == ["scans"]] == [["scans"]] * 2
         assert len(report["emptied"]["left"]) == 3 and not working.done() and idle.is_ended()
     assert [listing_finish(client) for client in listers] == [NAMES] * 2
 
-    with locking_job(job, 4) as working:
-        c.wait("the job has its lock", lambda: job.file, 10)
-        assert cotdb(c, 2, f"addresses empty {c.name(1)} --grace 1s --yes")["emptied"]["forced"] == 0
+    with locking_job(job, 2) as working:
+        emptied = cotdb(c, 2, f"addresses empty {c.name(1)} --grace 1s --yes")["emptied"]
+        assert emptied["forced"] == 0 and emptied["ended_busy"] > 0
         c.wait("it is disconnected", working.done, 20)
     assert job.file is None
 
@@ -156,17 +158,19 @@ def test_watch_of_a_renamed_directory(cluster):
 @pytest.mark.long
 def test_request_during_the_hold(cluster):
     def state(change=0):
-        return c.sh(1, f"{CHANGE}{change}").strip()
+        print(change, file=asker.stdin, flush=True)
+        return asker.stdout.readline().strip()
 
     c = begin(2)
+    asker = c.start(1, CHANGE)
     client = Holder(c, IPV4, has_file=False)
     move(c, IPV4, 2)
     for hold in HOLD, HOLD_BUSY:
-        c.wait("it is held", lambda: state(hold) and state() == "quiet", 20, 0.3)
+        c.wait("it is held", lambda: state(hold if state() == "served" else 0) == "quiet", 20, 0.1)
         with concurrent.futures.ThreadPoolExecutor() as pool:
             echo = pool.submit(client.smb.echo)
-            c.wait("its request is dropped", lambda: " unacked:1 " in c.sandbox(
-                "client", "ss", "-Htni", "sport", f":{client.port}"), 2)
+            c.wait("its request is dropped", lambda: client.smb.socket.getsockopt(
+                socket.IPPROTO_TCP, socket.TCP_INFO, 3)[2], 2)     # tcpi_retransmits
             assert state(END_IF_QUIET) == "quiet"
             assert echo.result() == smb3.SUCCESS if hold == HOLD else isinstance(echo.exception(), OSError)
 

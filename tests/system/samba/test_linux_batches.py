@@ -85,6 +85,10 @@ def test_nothing_is_cut_short(cluster):
     say(f"runs: {collections.Counter(run['program'] for run in done)}; clients left, and seconds for an idle one: "
         f"{[(left, round(seconds, 1)) for left, seconds in rounds]}")
     assert [run for run in done if run["code"] or not run["is_whole"]] == []
+    for client in clients:      # its idle mount, for one, was let go each time that it had no echo to send
+        reconnects = int(client.sh("sed -n 's/ session .* reconnects//p' /proc/fs/cifs/Stats"))
+        say(f"{client.name}: {reconnects} reconnects")
+        assert reconnects >= len(rounds)
     assert any(left for left, _ in rounds) and "mput" in {run["program"] for run in done}
 
     # With force a call may fail, but no program succeeds with a part of its work

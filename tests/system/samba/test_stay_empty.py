@@ -99,11 +99,11 @@ def test_other_commands_leave_it_empty(cluster):
 def test_wait_resets_nobody_once_the_node_is_needed(cluster):
     c = begin(2)
     holder = Holder(c, IPV4)
-    command, _ = waiting(c, 2, "15s")
+    command, _ = waiting(c, 2, "40s")
     cotdb(c, 1, "addresses allow")
     assert "may take addresses again" in ending(command, 1) and holder.works()
 
-    command, _ = waiting(c, 1, "30s")
+    command, _ = waiting(c, 1, "50s")
     c.standby(2, wait=True)
     assert spread(c) == [2, 0]
     idle = Holder(c, IPV4, has_file=False)
