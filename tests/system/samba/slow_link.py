@@ -12,6 +12,7 @@ from keeping import IPV4, add_ipv6_subnet, far_sockets
 from smb import Samba, smbd
 
 SIOCGSKNS = 0x894C
+CUBIC = "congctl cubic"     # the usual default; BBR would keep the queue short
 
 
 class SlowLink:
@@ -22,8 +23,9 @@ class SlowLink:
         shaper = f"root tbf rate {rate} burst 4k latency {queue_ms}ms"
         c.sandbox("client", "sh", "-ec", f"for to in near br0; do tc qdisc add dev $to {shaper}; done")
         for k in range(1, c.n + 1):     # so that the router counts, delays and loses single packets
-            c.sh(k, "ip link set eth0 gso_max_segs 1")
-        subprocess.run(self.argv("ip", "link", "set", "far", "gso_max_segs", "1"), check=True)
+            c.sh(k, "ip link set eth0 gso_max_segs 1 && ip route change 10.78.0.0/24 via 10.77.0.254 " + CUBIC)
+        subprocess.run(self.argv("sh", "-c", "ip link set far gso_max_segs 1 && "
+                                 "ip route change default via 10.78.0.1 onlink dev far " + CUBIC), check=True)
 
     def queued_s(self) -> float:
         """How long a packet to the nodes waits now"""

@@ -30,7 +30,7 @@ def test_lost_packet_behind_a_long_queue(cluster):
     c = begin(2)
     link = SlowLink(c, "1mbit", queue_ms=6000)
     with link.transfer("put", "up", 30 * MB) as upload:
-        c.wait("the queue is long", lambda: link.queued_s() > 3.5, 120, 0.5)
+        c.wait("the queue is long", lambda: link.queued_s() > 3.5, 40, 0.5)
         c.sandbox("client", "nft", "add table bridge loss { chain in { type filter hook postrouting priority 0; "
                   "oifname v2 ip saddr 10.78.0.2 limit rate 1/hour burst 1 packets drop; }; }")
         move(c, IPV4, 2)
