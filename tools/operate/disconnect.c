@@ -248,7 +248,8 @@ static bool grace_poll(void *emptying, struct verdict *v)
 	round_run(e, false);
 	v->read_ms = monotonic_ms() - now_ms;
 	now_ms += v->read_ms;
-	if (is_empty(e) || now_ms >= e->end_ms)
+	if (is_empty(e) || now_ms >= e->end_ms ||
+	    (is_gentle(e->clients.o) && e->clients.not_kept.is_final))
 		return true;
 	if (now_ms - e->begin_ms >= GRACE_MS && v->read_ms < LONG_WAIT_READ_MS)
 		v->read_ms = LONG_WAIT_READ_MS;
@@ -403,6 +404,30 @@ static int force_run(struct emptying *e, struct wait *w)
 		code = wait_for(w, force_poll, e);
 	}
 	say(o, "%s: clients reset by force: %s", e->name, field_text(e->report, "forced", "?"));
+	if (field_number(e->report, "forced", 0) > 0)
+		say(o, "If one of them was making a backup or a mirror, repeat that: it may lack "
+		       "files.");
+	return code;
+}
+
+/* A client that was reset by the move has not left by itself. The next node's clients might fare the same. */
+static int not_kept_report(const struct emptying *e, int code)
+{
+	const struct operation *o = e->clients.o;
+	const struct verdict *v = &e->clients.not_kept;
+
+	add_text(e->report, "not_kept", v->is_final ? v->why : NULL);
+	if (!v->is_final)
+		return code;
+	if (code == 0 && is_gentle(o))
+		return tool_fail(
+		    o->t, TOOL_EXIT_FAILED,
+		    "%s could not keep a connection, so that was reset: %s; see cotdb events. "
+		    "If its client was just switched off, try again; otherwise test the network "
+		    "with cotdb verify --failover",
+		    e->name, v->why);
+	say(o, "Note: %s could not keep a connection, so that was reset: %s; see cotdb events.",
+	    e->name, v->why);
 	return code;
 }
 
@@ -427,6 +452,7 @@ int clients_disconnect(struct operation *o, const struct cib_node *n, json *step
 		say(o, "%s: these clients are left:", e.name);
 	if (code == 0)
 		left_report(&e);
+	code = not_kept_report(&e, code);
 	if (code == 0 && !is_empty(&e) && (code = force_confirm(&e)) == 0)
 		code = force_run(&e, &w);
 	add_bool(e.report, "is_empty", is_empty(&e));

@@ -177,6 +177,8 @@ static bool kept_read(struct node_clients *c, struct cotdb *h, struct verdict *w
 		return never(why, "its daemon does not answer, or is release 0.5 or older");
 	c->n_kept_connections = field_number(kept, "count", 0);
 	c->is_release_0_6 = field(kept, "idle_ms") == NULL;
+	if (field_number(kept, "failed_ms_ago", UINT64_MAX) <= monotonic_ms() - c->o->input_ms)
+		(void)never(&c->not_kept, "%s", field_text(kept, "failed_why", "?"));
 	c->watches.booted_us = field_number(kept, "booted_us", 0);
 	FOR_EACH_IN (one, field(kept, "list")) {
 		const struct samba_process p = { (int32_t)field_number(one, "pid", 0), c->pnn, 0,
@@ -253,7 +255,9 @@ void node_clients_end(struct node_clients *c)
 	free(c->list);
 	xmlHashFree(c->by_pid, NULL);
 	watches_end(&c->watches);
-	*c = (struct node_clients){ .o = c->o, .pnn = c->pnn, .watches = c->watches };
+	*c = (struct node_clients){
+		.o = c->o, .pnn = c->pnn, .not_kept = c->not_kept, .watches = c->watches
+	};
 }
 
 size_t node_clients_change(const struct node_clients *c, enum kept_change change,

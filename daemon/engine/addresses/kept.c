@@ -10,6 +10,7 @@
 #include "daemon/common/journal.h"
 #include "daemon/common/log.h"
 #include "daemon/engine/controls/control.h"
+#include "lib/monotonic.h"
 
 /* A client whose ARP cache has this node would otherwise go on using an address that Pacemaker has stopped. This is in
  * addition to hang_timeout, for which the holder's engine may be silent. */
@@ -17,7 +18,8 @@
 /* Less than SERVING_GRACE_MS, so it is over when such a fault moves the address */
 #define FAULT_S 10U
 /* How much later than its processes' ends the CIB may show that smbd has stopped */
-#define STOP_S 15U
+#define STOP_S	  15U
+#define NO_ANSWER "no answer from the client came through the new node in time"
 
 static bool refuse(char why[KEPT_WHY_SIZE], const char *format, ...)
     __attribute__((format(printf, 2, 3)));
@@ -52,6 +54,14 @@ static void reset_report(const struct kept *k, const struct conn_place *p, uint3
 		    why, ip, event.node, n);
 	journal_add(&event, "%zu connection%s to %s on %s reset: %s", n, n == 1 ? "" : "s", ip,
 		    event.node, why);
+}
+
+static void failure_note(struct kept *k, size_t n, const char *why)
+{
+	if (n == 0)
+		return;
+	k->failed_ms = monotonic_ms();
+	(void)snprintf(k->failed_why, sizeof(k->failed_why), "%s", why);
 }
 
 /* ---- what has to be true ---- */
@@ -202,6 +212,7 @@ void kept_address_left(struct kept *k, const struct ctdb_address *ip)
 		LIST_EACH (x, &p->conns, link)
 			n += x->state == CONN_OPEN && x->from == k->conns->self;
 		reset_report(k, p, k->conns->self, 0, n, why);
+		failure_note(k, n, why);
 		return;
 	}
 	if ((n = conns_keep(k->conns, p)) == 0)
@@ -267,8 +278,10 @@ static void place_settle(struct kept *k, struct conn_place *p)
 			n += give_up(k, x);
 	}
 	p->kept.has_any = is_kept;
-	reset_report(k, p, k->conns->self, 0, n,
-		     is_kept ? "the client runs on the old or the new node" : why);
+	if (is_kept)
+		(void)refuse(why, "the client runs on the old or the new node");
+	reset_report(k, p, k->conns->self, 0, n, why);
+	failure_note(k, n, why);
 }
 
 void kept_settle(struct kept *k)
@@ -306,8 +319,7 @@ void kept_second(struct kept *k)
 		bool is_nowhere = p->holder == CONN_NO_NODE && !b->awaits_fencing;
 
 		p->kept.nowhere_s = is_nowhere ? p->kept.nowhere_s + 1 : 0;
-		reset_report(k, p, e->pnn, 0, p->kept.broken,
-			     "no answer from the client came through the new node in time");
+		reset_report(k, p, e->pnn, 0, p->kept.broken, NO_ANSWER);
 		p->kept.broken = 0;
 		ended_report(k, p);
 	}
@@ -330,6 +342,7 @@ int kept_take_verdicts(struct kept *k, struct cursor *c)
 			forwarding_order(k->forwarding, FORWARD_RESUME, x);
 		if (x->keeping == CONN_NOT_KEPT)
 			continue;
+		failure_note(k, verdict == FORWARD_BROKEN, NO_ANSWER);
 		if (verdict == FORWARD_BROKEN)
 			x->place->kept.broken += give_up(k, x);
 		else if (verdict == FORWARD_STILL_QUIET && x->keeping == CONN_QUIET)

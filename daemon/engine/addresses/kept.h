@@ -19,6 +19,9 @@ struct kept {
 	struct conns *conns;
 	struct forwarding *forwarding;
 	unsigned int fault_s; /* for how long a fault has stopped connected users */
+	/* When and why this node last failed to keep a connection; 0: never */
+	uint64_t failed_ms;
+	char failed_why[KEPT_WHY_SIZE];
 };
 
 /* Whether that node can keep and forward connections to the address, which may be NULL. If not, why says so. */

@@ -6,7 +6,9 @@
  * KEPT:
  *  { "count": 1, "list": [ { "pid": 300, "client": "192.0.2.77", "client_port": 40000, "address": "192.0.2.10",
  *                            "state": "served" | "held" | "quiet" }, ... (KEPT_CHANGE_MAX at most) ],
- *    "idle_ms": KEPT_IDLE_MS, "booted_us": 1700000000000000 (since 1970; release 0.6 has neither) }
+ *    "idle_ms": KEPT_IDLE_MS, "booted_us": 1700000000000000 (since 1970),
+ *    "failed_ms_ago": 5000, "failed_why": "..." (the last failure to keep a connection, if any) }
+ * Release 0.6 has only the first two.
  *
  * KEPT_CHANGE takes u32 enum kept_change, and to the end u32 pids. One without a kept connection is ignored.
  */
@@ -15,6 +17,7 @@
 #include <time.h>
 #include "daemon/engine/addresses/connections.h"
 #include "lib/json_add.h"
+#include "lib/monotonic.h"
 
 int32_t control_next_hops(struct control_request *r, struct control_answer *a)
 {
@@ -59,9 +62,10 @@ static uint64_t booted_us(void)
 int32_t control_kept(struct control_request *r, struct control_answer *a)
 {
 	json *to = json_object_new_object(), *list = add_list(to, "list");
+	const struct kept *kept = connections_kept(r->engine);
 	uint64_t n = 0;
 
-	LIST_EACH (p, &connections_kept(r->engine)->conns->table.places, link) {
+	LIST_EACH (p, &kept->conns->table.places, link) {
 		LIST_EACH (x, &p->conns, link) {
 			const struct client *cl =
 			    x->keeping != CONN_NOT_KEPT ? client_find(r->clients, x->owner) : NULL;
@@ -73,6 +77,10 @@ int32_t control_kept(struct control_request *r, struct control_answer *a)
 	add_number(to, "count", n);
 	add_number(to, "idle_ms", KEPT_IDLE_MS);
 	add_number(to, "booted_us", booted_us());
+	if (kept->failed_ms != 0) {
+		add_number(to, "failed_ms_ago", monotonic_ms() - kept->failed_ms);
+		add_text(to, "failed_why", kept->failed_why);
+	}
 	return control_answer_json(a, to);
 }
 

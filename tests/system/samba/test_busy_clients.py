@@ -10,8 +10,8 @@ import threading
 
 import pytest
 
-from keeping import IPV4, IPV6, LIST, Holder, add_ipv6, begin, far_sockets, move, wait_keeping
-from operating import cotdb
+from keeping import IPV4, IPV6, LIST, Holder, add_ipv6, begin, far_sockets, move, sources_filtered, wait_keeping
+from operating import cotdb, engines
 from smb import smbd
 from smb2 import DELETE, DIRECTORY, OK
 from test_empty import browser, left, opened, wait_ended
@@ -138,6 +138,20 @@ def test_rare_moments_and_doubts(cluster):
         assert "reset by force: 0" in command.communicate(timeout=200)[0] and command.returncode == 0
         c.wait("it is disconnected", working.done, 20)
     assert job.file is None and c.shared_file(f"{smbd.SHARE}/{job.name}").exists()
+
+
+@pytest.mark.long
+def test_move_that_fails_to_keep_a_client(cluster):
+    c = begin(2)
+    before = engines(c)
+    for command in "addresses empty", "rolling-restart":
+        move(c, IPV4, 1)
+        holder = Holder(c, IPV4)
+        with sources_filtered(c, 1, IPV4):
+            report = cotdb(c, 2, f"{command} {c.name(1)} --gentle --yes", 1)
+        assert "no answer from the client" in report["error"]["text"] and engines(c) == before
+        wait_ended(c, holder)
+    assert cotdb(c, 1, "addresses empty --gentle --yes")["emptied"]["not_kept"] is None
 
 
 @pytest.mark.long
