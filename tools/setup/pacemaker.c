@@ -156,7 +156,7 @@ static void keeping_compare(struct setup *s)
 			    "whether the network allows that");
 	texts_add(&s->plan,
 		  "From then on, a saved firewall loads only without cotdb's tables, so save "
-		  "it with: nft list ruleset | sed " KEEPING_SED " >FILE");
+		  "it with: (echo flush ruleset; nft list ruleset) | sed " KEEPING_SED " >FILE");
 	texts_add(&s->plan,
 		  "Turning keep_connections off again resets the connections that are kept, "
 		  "so first empty their nodes with cotdb addresses empty");

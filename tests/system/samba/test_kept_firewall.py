@@ -56,6 +56,7 @@ def test_saved_firewall(cluster):
     move(c, IPV4, 2)
     for k in 1, 2:
         c.sh(k, f"{SITE}; {SAVE}")
+        assert c.sh(k, f"nft -f {DEBIAN} && nft list ruleset").count("tcp dport 2224 drop") == 1    # Debian's reload
         assert len(tables(c, k)) == 2 and restart_works(c, k)
     assert findings(c, 1) == []
     right = c.sh(2, f"cat {DEBIAN}")
