@@ -88,17 +88,30 @@ static int node_check(const struct operation *o, const struct cib_node *n)
 	return 0;
 }
 
+/* A ban would send the address to a node that is waiting for its reboot */
+static int no_place_fail(const struct spread *s, const struct cib_primitive *p,
+			 const struct cib_node *n)
+{
+	FOR_EACH_MEMBER_NODE (other, s->cib) {
+		if (other != n && node_stays_empty(other))
+			return tool_fail(s->o->t, TOOL_EXIT_FAILED,
+					 "no other node would take %s while %s stays empty; first "
+					 "reboot that node, or run: cotdb addresses allow %s",
+					 address_of(p), other->name, other->name);
+	}
+	return tool_fail(s->o->t, TOOL_EXIT_FAILED,
+			 "Pacemaker would not leave %s on another serving node; see cotdb "
+			 "check, or first ban %s from %s",
+			 address_of(p), p->id, n->name);
+}
+
 static int plan_make(struct spread *s, const struct cib_node *n)
 {
 	int code = spread_vacate(s, n, NULL, NULL);
 
 	FOR_EACH_PRIMITIVE (p, s->cib)
 		if (code == 0 && address_node(&s->o->state, p) == n && unit_moving(s, p) == NULL)
-			code = tool_fail(
-			    s->o->t, TOOL_EXIT_FAILED,
-			    "Pacemaker would not leave %s on another serving node; see cotdb "
-			    "check, or first ban %s from %s",
-			    address_of(p), p->id, n->name);
+			code = no_place_fail(s, p, n);
 	if (code == 0 && is_until_reboot(s->o))
 		code = stay_empty_judge(s, n);
 	return code != 0 ? code : moves_check_gentle(s->o, n);
@@ -180,7 +193,8 @@ int addresses_empty(struct operation *o)
 		    !waits ? ""
 		    : field_bool(o->report, "emptied.is_empty", false)
 			? ", and no client with open files"
-			: ", but may still have clients, as at its own address");
+			: ", but may still have clients, as at its own address; its reboot would "
+			  "cut them off");
 	return code;
 }
 

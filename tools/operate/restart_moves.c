@@ -113,8 +113,7 @@ void moves_announce(struct operation *o)
 		if (node_stays_empty(n))
 			say(o,
 			    "Note: %s stays empty, so it has addresses only while no other node "
-			    "can "
-			    "take them.",
+			    "can take them. If it gets any, empty it again before its reboot.",
 			    n->name);
 	}
 	if (!restart_empties(o))

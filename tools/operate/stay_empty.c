@@ -208,7 +208,9 @@ static bool node_judge(const struct operation *o, const struct cib *cib, struct 
 	bool *is_address;
 
 	if (n == NULL || !node_stays_empty(n))
-		return never(v, "%s has rebooted, or may take addresses again", name);
+		return never(
+		    v, "%s may take addresses again, after cotdb addresses allow or a restart",
+		    name);
 	if (!runs_smbd(cib, n))
 		return never(v, "smbd has stopped on %s", name);
 	is_address = zeroed(cib->n_primitives, sizeof(bool));

@@ -165,7 +165,8 @@ class Failover:
                 "End maintenance-mode, or choose another address with --address."
         elif stops - set(starts):
             reason, fix = f"no other node can take {', '.join(sorted(stops - set(starts)))}", \
-                "Bring another node online. cotdb health names bans and fail counts that keep an address off it."
+                "Bring another node online. cotdb health names bans and fail counts that keep an address off it, " \
+                "and nodes that stay empty."
         elif not self.is_agreed(source, starts[self.resource], stops - {self.resource}):
             reason, fix = "the move was not confirmed", "Answer yes, or add --yes."
         else:

@@ -100,6 +100,7 @@ def test_wait_resets_nobody_once_the_node_is_needed(cluster):
     c = begin(2)
     holder = Holder(c, IPV4)
     command, _ = waiting(c, 2, "40s")
+    assert "addresses allow" in cotdb(c, 2, "addresses empty --yes", 1)["error"]["text"]
     cotdb(c, 1, "addresses allow")
     assert "may take addresses again" in ending(command, 1) and holder.works()
 
