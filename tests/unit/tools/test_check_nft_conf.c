@@ -166,9 +166,9 @@ static void test_limits(void **state)
 /* Seeded. Wherever sed is offered for such a mixture, it has to leave none of our tables. */
 static void test_mixtures(void **state)
 {
-	static const char *const parts[] = { OURS, SITE, "table", " inet ",	    "cotdb_7",
-					     " {", "}",	 "\n",	  "\r\n",	    "\"",
-					     "#",  "\\", ";",	  "include \"top\"" };
+	static const char *const parts[] = { (OURS), SITE, "table", " inet ",	      "cotdb_7",
+					     " {",   "}",  "\n",    "\r\n",	      "\"",
+					     "#",    "\\", ";",	    "include \"top\"" };
 	unsigned int seed = 1, n_cured = 0;
 	char command[200];
 
