@@ -80,7 +80,7 @@ def test_other_commands_leave_it_empty(cluster):
     assert staying_empty(c) == ["node1"] and spread(c) == [0, 2, 2]
 
     assert cotdb(c, 2, EMPTY)["stays_empty"] and spread(c) == [0, 0, 4]
-    assert "would not leave" in refusal(c, 3, EMPTY)
+    assert "stays empty; first reboot that node" in refusal(c, 3, EMPTY)
     cotdb(c, 3, "addresses remove 10.77.0.203-204 --yes")
     assert "p_ip3" not in configuration(c)
     c.sandbox("stop", "node2")
