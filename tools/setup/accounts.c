@@ -29,11 +29,11 @@ static struct smb_conf taken_conf(const struct setup *s)
 
 	if (conf.sections == NULL)
 		abort();
-	if (s->old.n_sections > 0)
-		conf.sections[conf.n_sections++] = s->old.sections[0];
+	if (s->old.conf.n_sections > 0)
+		conf.sections[conf.n_sections++] = s->old.conf.sections[0];
 	for (size_t i = 0; i < s->n_shares; i++)
 		if (s->share[i].old != 0)
-			conf.sections[conf.n_sections++] = s->old.sections[s->share[i].old];
+			conf.sections[conf.n_sections++] = s->old.conf.sections[s->share[i].old];
 	return conf;
 }
 
@@ -48,7 +48,7 @@ static int scope_print(const void *arg)
 	size_t n = 0;
 
 	if (paths == NULL ||
-	    (conf.n_sections > 0 && !old_server_scope_add(&s->old_all.conf, scope)))
+	    (conf.n_sections > 0 && !old_server_scope_add(&s->old.all.conf, scope)))
 		return 1;
 	account_scope_add_config(scope, &conf);
 	if (map != NULL)

@@ -157,9 +157,9 @@ static int samba_configure(struct setup *s)
 
 static void setup_free(struct setup *s)
 {
-	struct texts *lists[] = { &s->voters,  &s->servers,   &s->services,   &s->peers,
-				  &s->by_hand, &s->to_delete, &s->refusals,   &s->plan,
-				  &s->kept,    &s->notes,     &s->continuous, &s->reached };
+	struct texts *lists[] = { &s->voters,  &s->servers,	   &s->services,   &s->peers,
+				  &s->by_hand, &s->undo.to_delete, &s->refusals,   &s->plan,
+				  &s->kept,    &s->notes,	   &s->continuous, &s->reached };
 
 	for (size_t i = 0; i < COUNT(lists); i++)
 		texts_free(lists[i]);
@@ -167,8 +167,8 @@ static void setup_free(struct setup *s)
 		free(s->share[i].name);
 		free(s->share[i].path);
 	}
-	samba_index_free(&s->old_index);
-	smb_conf_free(&s->old);
+	old_server_free(&s->old);
+	takeover_free(&s->takeover);
 	json_object_put(s->kept_seen);
 	registry_free(&s->registry);
 	mounts_free(&s->mounts);
@@ -179,10 +179,6 @@ static void setup_free(struct setup *s)
 	cluster_state_end(&s->operation.state);
 	cib_free(s->cib);
 	free(s->node);
-	samba_config_free(&s->old_all);
-	free(s->map_source);
-	free(s->map_copy);
-	free(s->interfaces);
 	free(s->workgroup);
 	free(s->password);
 	free(s->authentication_copy);

@@ -24,6 +24,13 @@
 /* The databases that say who the users are, and what they may do */
 static const char *const databases[] = { PASSDB, "group_mapping.tdb", "share_info.tdb" };
 
+void old_server_free(struct old_server *old)
+{
+	samba_index_free(&old->index);
+	smb_conf_free(&old->conf);
+	samba_config_free(&old->all);
+}
+
 char *old_server_database(const struct smb_conf *conf, const char *name)
 {
 	const char *backend = smb_conf_text(conf, 0, "passdb backend", "");

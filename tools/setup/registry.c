@@ -283,7 +283,7 @@ void registry_plan(struct setup *s)
 		change_plan(s, &changes.of[i]);
 	mount_lists_plan(s);
 	sid_plan(s);
-	if (s->is_old_conf_usable && (changes.n > 0 || s->registry.text == NULL))
+	if (s->takeover.is_conf_usable && (changes.n > 0 || s->registry.text == NULL))
 		takeover_try(s);
 	registry_changes_free(&changes);
 }

@@ -136,7 +136,7 @@ static void share_compare(struct setup *s, const struct smb_conf *conf, const ch
 	const size_t in_own = samba_index_find(&s->registry.own_index, share);
 	struct candidate candidate = { s, share,
 				       log_has_posix_locking(s->registry.log, share) ||
-					   log_has_posix_locking(s->old_all.log, share) };
+					   log_has_posix_locking(s->old.all.log, share) };
 
 	/* The trial of a take-over has only the old server's shares */
 	if (section == 0 && s->stage == SETUP_DONE && s->registry.text == NULL)

@@ -90,13 +90,13 @@ static void multichannel_disable(struct setup *s, struct layout_pairs *wanted)
 static void server_compare(struct setup *s, struct layout_pairs *pairs)
 {
 	const bool is_first_takeover =
-	    s->is_takeover && s->stage != SETUP_DONE && !s->has_old_users;
+	    s->is_takeover && s->stage != SETUP_DONE && !s->takeover.has_users;
 	struct layout_pairs wanted = { .n = 0 }, old = { .n = 0 };
 
 	layout_samba_global(&wanted, s->name);
 	getwd_cache_disable(s, &wanted);
 	multichannel_disable(s, &wanted);
-	if (s->old.n_sections > 0) {
+	if (s->old.conf.n_sections > 0) {
 		takeover_settings(s, 0, &wanted);
 		takeover_settings(s, 0, &old);
 	}

@@ -77,14 +77,14 @@ static bool has_setups_list(const struct setup *s, size_t section)
 	const struct smb_conf *own = &s->registry.own;
 	const char *name = s->registry.effective.sections[section].name;
 	const size_t in_own = samba_index_find(&s->registry.own_index, name);
-	const size_t in_old = samba_index_find(&s->old_index, name);
+	const size_t in_old = samba_index_find(&s->old.index, name);
 	const char *list =
 	    in_own != 0 ? smb_section_text(&own->sections[in_own], SHARE_MOUNTS_SETTING) : NULL;
 
 	return list != NULL && list[0] != '\0' &&
 	       smb_conf_text(&s->registry.effective, 0, SHARE_MOUNTS_SETTING, "")[0] == '\0' &&
 	       (in_old == 0 ||
-		!is_same(list, smb_conf_text(&s->old, in_old, SHARE_MOUNTS_SETTING, "")));
+		!is_same(list, smb_conf_text(&s->old.conf, in_old, SHARE_MOUNTS_SETTING, "")));
 }
 
 /* Resolves the path, or else its nearest parent that exists. "": it cannot be resolved. */

@@ -53,7 +53,7 @@ static void share_settings(const struct setup *s, const struct setup_share *shar
 	layout_samba_share(pairs, share->path, is_root_local);
 	if (share->old != 0) {
 		takeover_settings(s, share->old, pairs);
-		list = smb_conf_text(&s->old, share->old, VETO, list);
+		list = smb_conf_text(&s->old.conf, share->old, VETO, list);
 	}
 	if (lock != NULL)
 		lock_hide(list, lock, pairs);

@@ -86,6 +86,31 @@ struct setup_registry {
 	const char *log;
 };
 
+/* The configuration that this node had before setup. Only --take-over and --undo read it. */
+struct old_server {
+	struct smb_conf
+	    conf; /* the settings that are not at their default; no sections: not read */
+	struct samba_index index; /* of conf */
+	struct samba_config all;  /* all settings, and testparm's log, which may be NULL */
+};
+
+/* What --take-over has found and decided (takeover.h) */
+struct takeover {
+	bool is_conf_usable; /* the registry can hold the old text, and gets at least one share */
+	bool has_usershares;
+	bool has_users;		     /* the cluster already has the users of the old server */
+	char *map_source, *map_copy; /* a username map that is copied; NULL: none */
+	char *interfaces;	     /* for "bind interfaces only"; NULL: that is not taken over */
+	bool binds_nonlocal;	     /* smbd has to listen at addresses that its node lacks */
+};
+
+/* What --undo has found and decided (undo.h) */
+struct undo {
+	bool was_server;	  /* this node had users or shares before setup */
+	bool has_newest_replicas; /* cotdb is active here, and has all that is copied back */
+	struct texts to_delete;	  /* ids in the CIB */
+};
+
 enum setup_stage {
 	SETUP_NEW,  /* Pacemaker has no file server */
 	SETUP_HELD, /* it has, and smbd has yet to be released for the first time */
@@ -114,32 +139,24 @@ struct setup {
 	enum setup_stage stage;
 	struct setup_owned owned;
 	bool is_cotdb_active;	   /* on this node, at the beginning */
-	bool has_newest_replicas;  /* ... and has those that --undo copies */
 	bool holds_smbd;	   /* until the registry is written */
 	bool may_change_ids;	   /* of files: no smbd runs, or is about to */
 	bool samba_has_persistent; /* persistent handles; false without --continuous */
 	struct setup_registry registry;
 	struct mounts mounts;
-	struct smb_conf old; /* of the server that is taken over */
-	struct samba_index old_index;
-	struct samba_config
-	    old_all; /* the same with all settings, and testparm's log, which may be NULL */
+	struct old_server old;
 	struct setup_storage storage;		 /* of the shares that are asked for */
 	const struct setup_share *storage_share; /* the first of those; may be NULL */
 	struct setup_storage base;		 /* that cotdb and smbd are placed by */
 	struct service_addresses new_addresses;
 	struct texts servers;
-	struct texts services;	 /* that systemd starts on this node, and must not */
-	struct texts peers;	 /* to be changed through ssh */
-	struct texts by_hand;	 /* to be changed, and ssh does not reach them */
-	bool has_failed_peer;	 /* smbd has failed on one of those, or --undo on any */
-	struct texts reached;	 /* the other servers that ssh reaches */
-	char *workgroup;	 /* of the realm */
-	bool has_old_lock;	 /* SETUP_OLD_LOCK */
-	bool is_old_conf_usable; /* the registry can hold its text, and it has a share for it */
-	bool was_server;	 /* for --undo: this node had users or shares before setup */
-	bool has_old_usershares;
-	bool has_old_users; /* the cluster already has the users of the old server */
+	struct texts services; /* that systemd starts on this node, and must not */
+	struct texts peers;    /* to be changed through ssh */
+	struct texts by_hand;  /* to be changed, and ssh does not reach them */
+	bool has_failed_peer;  /* smbd has failed on one of those, or --undo on any */
+	struct texts reached;  /* the other servers that ssh reaches */
+	char *workgroup;       /* of the realm */
+	bool has_old_lock;     /* SETUP_OLD_LOCK */
 
 	/* What is to be done */
 	struct layout_plan wanted;
@@ -148,15 +165,13 @@ struct setup {
 	bool writes_conf; /* smb.conf of this node */
 	bool is_joining, sets_winbindd, restarts_smbd, turns_off_multichannel;
 	bool deletes_mount_lists, keeps_mount_lists; /* those of release 0.5 */
-	char *map_source, *map_copy;		     /* a username map that is copied; NULL: none */
-	char *interfaces;	   /* for "bind interfaces only"; NULL: that is not taken over */
-	bool binds_nonlocal;	   /* smbd has to listen at addresses that its node lacks */
-	char *password;		   /* for the join; NULL: it is in a file */
-	char *authentication_copy; /* the path at which net reads that file */
+	char *password;				     /* for the join; NULL: it is in a file */
+	char *authentication_copy;		     /* the path at which net reads that file */
 	struct domain_dns dns;
 	char *dns_realm, *dns_hostname;
 	bool adopts_dns_name;
-	struct texts to_delete; /* the ids that --undo deletes */
+	struct takeover takeover;
+	struct undo undo;
 
 	struct texts refusals, plan, kept, notes;
 	json *kept_seen; /* its keys are those texts of `kept` that are added only once */
@@ -232,6 +247,7 @@ int local_prepare(struct setup *s);
 int local_restore(struct setup *s, const char *text, const char *old_path);
 
 /* old_server.c; conf is loaded with SAMBA_ALL */
+void old_server_free(struct old_server *old);
 /* Whether ctdbd or a single server has something here that a new cluster would hide */
 void old_server_check(struct setup *s);
 /* Where the server keeps that database; the caller's to free() */

@@ -460,8 +460,8 @@ static bool lock_resolve(const struct setup *s, char resolved[PATH_MAX])
 
 static bool contains_map(const struct setup *s, const char *directory)
 {
-	const char *map =
-	    s->map_copy != NULL ? s->map_copy : registry_setting(s, "username map", "");
+	const char *map = s->takeover.map_copy != NULL ? s->takeover.map_copy
+						       : registry_setting(s, "username map", "");
 
 	return path_ends_with(map, "/" SETUP_MAP) && path_is_below(map, directory);
 }

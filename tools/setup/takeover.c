@@ -50,12 +50,12 @@ static bool is_copied(const char *name)
 
 void takeover_settings(const struct setup *s, size_t section, struct layout_pairs *pairs)
 {
-	const struct smb_section *old = &s->old.sections[section];
+	const struct smb_section *old = &s->old.conf.sections[section];
 
 	if (section > 0) {
-		layout_set(pairs, "path", smb_conf_text(&s->old, section, "path", ""));
+		layout_set(pairs, "path", smb_conf_text(&s->old.conf, section, "path", ""));
 		layout_set(pairs, "read only",
-			   smb_conf_bool(&s->old, section, "read only", true) ? "yes" : "no");
+			   smb_conf_bool(&s->old.conf, section, "read only", true) ? "yes" : "no");
 	}
 	/* "printing" resets the print commands, so it has to come before them (handle_printing()) */
 	for (size_t i = 0; i < old->n; i++)
@@ -73,7 +73,7 @@ void takeover_settings(const struct setup *s, size_t section, struct layout_pair
 	if (smb_section_text(old, "idmap config * : range") != NULL &&
 	    smb_section_text(old, IDMAP_BACKEND) == NULL)
 		layout_set(pairs, IDMAP_BACKEND, "tdb");
-	if (section == 0 && s->has_old_usershares)
+	if (section == 0 && s->takeover.has_usershares)
 		layout_set(pairs, USERSHARES, "0");
 	if (section == 0) {
 		takeover_machine_settings(s, pairs);
@@ -83,16 +83,16 @@ void takeover_settings(const struct setup *s, size_t section, struct layout_pair
 
 static bool is_single_server(struct setup *s)
 {
-	const char *backend = smb_conf_text(&s->old, 0, "passdb backend", TDBSAM);
+	const char *backend = smb_conf_text(&s->old.conf, 0, "passdb backend", TDBSAM);
 	const size_t n_before = s->refusals.n;
 
-	if (smb_conf_bool(&s->old, 0, "clustering", false))
+	if (smb_conf_bool(&s->old.conf, 0, "clustering", false))
 		setup_refuse(
 		    s,
 		    "the old smb.conf has \"clustering = yes\"; if ctdbd has run here, use cotdb "
 		    "migrate (migration.md), and otherwise delete that line");
-	if (smb_conf_text(&s->old, 0, "realm", "")[0] != '\0' ||
-	    strstr(s->old_all.log, "\nServer role: ROLE_STANDALONE\n") == NULL)
+	if (smb_conf_text(&s->old.conf, 0, "realm", "")[0] != '\0' ||
+	    strstr(s->old.all.log, "\nServer role: ROLE_STANDALONE\n") == NULL)
 		setup_refuse(s, "--take-over needs a standalone server, and this one belongs to a "
 				"domain" BY_HAND);
 	else if (strcmp(backend, "smbpasswd") == 0 || strncmp(backend, "smbpasswd:", 10) == 0)
@@ -124,19 +124,19 @@ static bool is_utf8(const char *text)
 static bool encoding_check(struct setup *s, const char *path)
 {
 	const struct shell_word file = shell_path(path);
-	const char *charset = smb_conf_text(&s->old, 0, "unix charset", NULL);
+	const char *charset = smb_conf_text(&s->old.conf, 0, "unix charset", NULL);
 	char *own = file_text(path);
 	const bool is_own_utf8 = own == NULL || is_utf8(own);
 
 	free(own);
-	for (size_t i = 0; i < s->old.n_sections; i++) {
-		const struct smb_section *section = &s->old.sections[i];
+	for (size_t i = 0; i < s->old.conf.n_sections; i++) {
+		const struct smb_section *section = &s->old.conf.sections[i];
 		const char *what = is_utf8(section->name) ? NULL : "name";
 
 		for (size_t k = 0; what == NULL && k < section->n; k++)
 			if (!is_utf8(section->settings[k].value))
 				what = section->settings[k].name;
-		if (what == NULL || (i > 0 && samba_section_obstacle(&s->old, i) != NULL))
+		if (what == NULL || (i > 0 && samba_section_obstacle(&s->old.conf, i) != NULL))
 			continue;
 		if (charset != NULL && !name_equal(charset, "UTF-8") &&
 		    !name_equal(charset, "UTF8"))
@@ -214,7 +214,7 @@ static void usershares_find(struct setup *s, const struct smb_conf *all)
 	struct texts names = { .n = 0 };
 
 	takeover_usershares_list(all, &names);
-	s->has_old_usershares |= names.n > 0;
+	s->takeover.has_usershares |= names.n > 0;
 	for (size_t i = 0; i < names.n; i++)
 		texts_add(&s->plan,
 			  "the usershare [%s] is not taken over: it is on one machine; add it "
@@ -233,20 +233,20 @@ static void server_take(struct setup *s, const char *path)
 		    s,
 		    "--old-server %s: setup reads the old server's files, so run it on that node",
 		    named);
-	if (s->n_shares + s->old.n_sections - 1 > SETUP_MOST) {
+	if (s->n_shares + s->old.conf.n_sections - 1 > SETUP_MOST) {
 		setup_refuse(
 		    s,
 		    "%s has %zu shares, and setup takes at most %d; take some out, and add "
 		    "them later with net conf",
-		    path, s->old.n_sections - 1, SETUP_MOST);
+		    path, s->old.conf.n_sections - 1, SETUP_MOST);
 		return;
 	}
 	is_usable = is_single_server(s);
 	is_usable &= encoding_check(s, path);
 	takeover_shares_read(s);
-	s->is_old_conf_usable = is_usable && s->n_shares > 0;
-	obstacles_refuse(s, &s->old_all);
-	usershares_find(s, &s->old_all.conf);
+	s->takeover.is_conf_usable = is_usable && s->n_shares > 0;
+	obstacles_refuse(s, &s->old.all);
+	usershares_find(s, &s->old.all.conf);
 	texts_add(&s->plan, "copy the users, groups, share permissions and SID of %s", s->node);
 	texts_add(&s->notes, "All nodes need the other files and programs that settings name.");
 }
@@ -257,15 +257,22 @@ void takeover_read(struct setup *s)
 	struct samba_config old;
 
 	if (samba_load(&old, path, SAMBA_CHANGED, command_query_ms()) &&
-	    samba_load(&s->old_all, path, SAMBA_ALL, command_query_ms())) {
-		s->old = old.conf;
-		s->old_index = samba_index_make(&s->old);
+	    samba_load(&s->old.all, path, SAMBA_ALL, command_query_ms())) {
+		s->old.conf = old.conf;
+		s->old.index = samba_index_make(&s->old.conf);
 		old.conf = (struct smb_conf){ .text = NULL };
 		server_take(s, path);
 	} else {
 		setup_refuse(s,
 			     "testparm cannot read %s on %s: %s; correct that line, or delete it",
-			     path, s->node, old.failure != NULL ? old.failure : s->old_all.failure);
+			     path, s->node, old.failure != NULL ? old.failure : s->old.all.failure);
 	}
 	samba_config_free(&old);
+}
+
+void takeover_free(struct takeover *takeover)
+{
+	free(takeover->map_source);
+	free(takeover->map_copy);
+	free(takeover->interfaces);
 }

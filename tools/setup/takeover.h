@@ -10,9 +10,10 @@
 
 #define USERSHARES "usershare max shares"
 
-/* Reads local_old_conf() into s->old, and adds its shares to s->share. Refuses what a cluster cannot reproduce. */
+/* Reads local_old_conf() into s->old.conf, and adds its shares to s->share. Refuses what a cluster cannot reproduce. */
 void takeover_read(struct setup *s);
-/* Sets all that the registry needs for a section of s->old; 0 is [global], on which the shares rely */
+void takeover_free(struct takeover *takeover);
+/* Sets all that the registry needs for a section of s->old.conf; 0 is [global], on which the shares rely */
 void takeover_settings(const struct setup *s, size_t section, struct layout_pairs *pairs);
 /* A value of "vfs objects" that has fileid; the caller's to free() */
 char *takeover_with_fileid(const char *modules);

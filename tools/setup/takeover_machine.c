@@ -23,8 +23,8 @@ char *takeover_map_text(const struct setup *s)
 {
 	char path[PATH_MAX];
 
-	return s->old.n_sections > 0 &&
-		       smb_text_expand(smb_conf_text(&s->old, 0, MAP, ""), NULL, path)
+	return s->old.conf.n_sections > 0 &&
+		       smb_text_expand(smb_conf_text(&s->old.conf, 0, MAP, ""), NULL, path)
 		   ? file_text(path)
 		   : NULL;
 }
@@ -32,7 +32,7 @@ char *takeover_map_text(const struct setup *s)
 /* A node without the file maps nobody, so a user who is mapped to a lesser one would keep all rights */
 static void map_plan(struct setup *s)
 {
-	const char *setting = smb_conf_text(&s->old, 0, MAP, "");
+	const char *setting = smb_conf_text(&s->old.conf, 0, MAP, "");
 	char path[PATH_MAX];
 	const bool is_fixed = smb_text_expand(setting, NULL, path);
 
@@ -44,19 +44,20 @@ static void map_plan(struct setup *s)
 			     " = %.200s\" does not name one file; give it a fixed, absolute path",
 			     setting);
 	} else if (s->base.mount_point != NULL) {
-		s->map_source = text_copy(path);
-		s->map_copy = text_format("%s/" SETUP_MAP, s->base.mount_point);
+		s->takeover.map_source = text_copy(path);
+		s->takeover.map_copy = text_format("%s/" SETUP_MAP, s->base.mount_point);
 	}
-	if (s->map_copy == NULL || s->stage == SETUP_DONE)
+	if (s->takeover.map_copy == NULL || s->stage == SETUP_DONE)
 		return;
 	storage_root_directory_plan(s);
-	texts_add(&s->plan, "copy the " MAP " %s to %s, which all nodes read", path, s->map_copy);
+	texts_add(&s->plan, "copy the " MAP " %s to %s, which all nodes read", path,
+		  s->takeover.map_copy);
 }
 
 /* A program may need more than its own file, so it is not copied */
 static void script_check(struct setup *s)
 {
-	const char *program = smb_conf_text(&s->old, 0, MAP " script", "");
+	const char *program = smb_conf_text(&s->old.conf, 0, MAP " script", "");
 
 	program += strspn(program, "\"");
 	if (program[0] != '\0' && s->storage.mount_point != NULL &&
@@ -74,18 +75,19 @@ int takeover_map_copy(struct setup *s)
 	char *text;
 	int error = 0;
 
-	if (s->map_copy == NULL || s->stage == SETUP_DONE)
+	if (s->takeover.map_copy == NULL || s->stage == SETUP_DONE)
 		return 0;
-	if ((text = file_text(s->map_source)) == NULL && errno != ENOENT)
+	if ((text = file_text(s->takeover.map_source)) == NULL && errno != ENOENT)
 		error = -errno;
 	else
 		error = state_file_replace(
-		    s->map_copy,
+		    s->takeover.map_copy,
 		    &(struct state_text){ .p = text, .len = text != NULL ? strlen(text) : 0 });
 	free(text);
-	return error == 0 ? 0
-			  : tool_fail(s->t, TOOL_EXIT_FAILED, "cannot copy %s to %s: %s",
-				      s->map_source, s->map_copy, strerror(-error));
+	return error == 0
+		   ? 0
+		   : tool_fail(s->t, TOOL_EXIT_FAILED, "cannot copy %s to %s: %s",
+			       s->takeover.map_source, s->takeover.map_copy, strerror(-error));
 }
 
 /* ---- the interfaces ---- */
@@ -181,7 +183,7 @@ static void addresses_read(struct setup *s, const struct texts *words, struct te
  * one that the node always has. */
 static void interfaces_plan(struct setup *s)
 {
-	struct texts words = words_read(smb_conf_text(&s->old, 0, "interfaces", ""));
+	struct texts words = words_read(smb_conf_text(&s->old.conf, 0, "interfaces", ""));
 	struct texts addresses = { .n = 0 }, nics = { .n = 0 }, list = { .n = 0 };
 	bool is_dynamic = samba_follows_addresses();
 
@@ -199,11 +201,11 @@ static void interfaces_plan(struct setup *s)
 			  words.text[i]);
 	for (size_t i = 0; !is_dynamic && i < addresses.n; i++)
 		texts_add_once(&list, addresses.text[i]);
-	s->interfaces = texts_join(&list, " ");
-	s->binds_nonlocal = !is_dynamic;
+	s->takeover.interfaces = texts_join(&list, " ");
+	s->takeover.binds_nonlocal = !is_dynamic;
 	if (s->stage != SETUP_DONE)
 		texts_add(&s->plan, "unlike on the old server, \"interfaces\" is %s%s",
-			  s->interfaces,
+			  s->takeover.interfaces,
 			  is_dynamic ? ""
 				     : "; smbd's agent sets the sysctl ip_nonlocal_bind on each "
 				       "node, and a later "
@@ -218,22 +220,22 @@ static void interfaces_plan(struct setup *s)
 
 void takeover_machine_plan(struct setup *s)
 {
-	if (s->old.n_sections == 0)
+	if (s->old.conf.n_sections == 0)
 		return;
 	map_plan(s);
 	script_check(s);
-	if (samba_binds_interfaces(&s->old))
+	if (samba_binds_interfaces(&s->old.conf))
 		interfaces_plan(s);
 }
 
 void takeover_machine_settings(const struct setup *s, struct layout_pairs *pairs)
 {
-	if (s->map_copy != NULL)
-		layout_set(pairs, MAP, s->map_copy);
-	if (s->interfaces == NULL)
+	if (s->takeover.map_copy != NULL)
+		layout_set(pairs, MAP, s->takeover.map_copy);
+	if (s->takeover.interfaces == NULL)
 		return;
-	if (s->binds_nonlocal)
+	if (s->takeover.binds_nonlocal)
 		layout_set(pairs, NONLOCAL_SETTING, "yes");
-	layout_set(pairs, "interfaces", s->interfaces);
+	layout_set(pairs, "interfaces", s->takeover.interfaces);
 	layout_set(pairs, "bind interfaces only", "yes");
 }

@@ -127,9 +127,9 @@ static bool difference_accept(struct proof *p, const struct samba_difference *d)
 	if (strcmp(d->name, "passdb backend") == 0)
 		return strcmp(d->after, "tdbsam") == 0;
 	if (strcmp(d->name, "bind interfaces only") == 0)
-		return p->s->interfaces == NULL;
+		return p->s->takeover.interfaces == NULL;
 	if (strcmp(d->name, "username map") == 0)
-		return is_same(d->after, p->s->map_copy);
+		return is_same(d->after, p->s->takeover.map_copy);
 	if (takeover_leaves_out(d->name) || strcmp(d->name, SMB_SID_SETTING) == 0 ||
 	    strcmp(d->name, NONLOCAL_SETTING) == 0 || strcmp(d->name, PER_USER_SETTING) == 0 ||
 	    continuous_explains(p->s, d->section, d->name, d->after))
@@ -189,7 +189,7 @@ static void configs_compare(struct setup *s, const struct smb_conf *old,
 
 static void left_out_plan(struct setup *s, const struct smb_conf *old)
 {
-	const struct smb_section *global = &s->old.sections[0];
+	const struct smb_section *global = &s->old.conf.sections[0];
 	const char *name = smb_conf_text(old, 0, "netbios name", "");
 
 	if (!name_equal(name, s->name))
@@ -198,7 +198,7 @@ static void left_out_plan(struct setup *s, const struct smb_conf *old)
 	for (const struct smb_setting *at = global->settings; at < global->settings + global->n;
 	     at++)
 		if (takeover_leaves_out(at->name) && strcmp(at->name, "netbios name") != 0 &&
-		    (s->interfaces == NULL || strstr(at->name, "interfaces") == NULL))
+		    (s->takeover.interfaces == NULL || strstr(at->name, "interfaces") == NULL))
 			texts_add(&s->plan, "\"%s = %s\" is not taken over: %s", at->name,
 				  at->value,
 				  strcmp(at->name, "bind interfaces only") == 0
@@ -206,12 +206,12 @@ static void left_out_plan(struct setup *s, const struct smb_conf *old)
 				      : "it is about one machine");
 }
 
-/* Whether *old is loaded, and has the sections of s->old. It is the caller's until samba_config_free(). */
+/* Whether *old is loaded, and has the sections of s->old.conf. It is the caller's until samba_config_free(). */
 static bool old_load(struct setup *s, struct samba_config *old)
 {
 	if (!samba_load(old, local_old_conf(), SAMBA_ALL, command_change_ms()))
 		setup_refuse(s, "cannot load %s: %s", local_old_conf(), old->failure);
-	else if (old->conf.n_sections != s->old.n_sections)
+	else if (old->conf.n_sections != s->old.conf.n_sections)
 		setup_refuse(s, "%s has changed while setup was running", local_old_conf());
 	else
 		return true;
@@ -220,8 +220,8 @@ static bool old_load(struct setup *s, struct samba_config *old)
 
 void takeover_prove(struct setup *s, const struct smb_conf *cluster)
 {
-	left_out_plan(s, &s->old_all.conf);
-	configs_compare(s, &s->old_all.conf, cluster, false);
+	left_out_plan(s, &s->old.all.conf);
+	configs_compare(s, &s->old.all.conf, cluster, false);
 }
 
 static void live_compare(struct setup *s, const struct smb_conf *old)
@@ -247,7 +247,7 @@ int takeover_prove_live(struct setup *s)
 	char *all;
 	int code;
 
-	if (s->old.n_sections == 0)
+	if (s->old.conf.n_sections == 0)
 		return 0;
 	if (old_load(s, &old))
 		live_compare(s, &old.conf);

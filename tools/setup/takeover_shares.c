@@ -71,16 +71,16 @@ static int homes_print(const void *arg)
 	struct homes h = *(const struct homes *)arg;
 	json *scope = account_scope_new();
 
-	if (!old_server_scope_add(&h.s->old_all.conf, scope))
+	if (!old_server_scope_add(&h.s->old.all.conf, scope))
 		return 1;
-	account_scope_add_config(scope, &h.s->old);
+	account_scope_add_config(scope, &h.s->old.conf);
 	h.table = account_table_read(
 	    &(struct account_source){ account_source_here, NULL, SIZE_MAX }, scope);
 	h.found = json_object_new_object();
 	json_object_object_add(h.found, "mounts", json_object_new_object());
 	(void)add_list(h.found, "people");
 	(void)add_list(h.found, "others");
-	homes_find(&h.s->old, h.section, scope, h.table, &h.s->mounts, home_add, &h);
+	homes_find(&h.s->old.conf, h.section, scope, h.table, &h.s->mounts, home_add, &h);
 	if (first_member(field(h.found, "mounts")) == NULL)
 		all_homes_add(&h);
 	return h.table == NULL || fputs(json_object_to_json_string(h.found), stdout) < 0;
@@ -183,7 +183,7 @@ static bool is_per_user(const struct smb_conf *conf, size_t section)
 /* Sets path to a directory that contains the clients' own. Returns as homes_place() does. */
 static char *per_user_place(struct setup *s, size_t section, char path[PATH_MAX])
 {
-	if (share_path(&s->old, section, path) != SHARE_PARENT)
+	if (share_path(&s->old.conf, section, path) != SHARE_PARENT)
 		return homes_place(s, section, path);
 	return storage_mount_point(s, path) != NULL
 		   ? NULL
@@ -199,7 +199,7 @@ void takeover_shares_record(const struct setup *s, struct layout_pairs *pairs)
 	char *list;
 
 	for (const struct setup_share *share = s->share; share < s->share + s->n_shares; share++)
-		if (share->old != 0 && is_per_user(&s->old, share->old))
+		if (share->old != 0 && is_per_user(&s->old.conf, share->old))
 			texts_add(&names, "\"%s\"", share->name);
 	list = texts_join(&names, " ");
 	if (names.n > 0)
@@ -211,18 +211,18 @@ void takeover_shares_record(const struct setup *s, struct layout_pairs *pairs)
 /* Why a share of homes was left out may be gone by now, or may have come later. So only the record can tell. */
 bool takeover_has_left_out(const struct setup *s, const struct smb_conf *cluster, size_t section)
 {
-	return samba_section_obstacle(&s->old, section) != NULL ||
-	       (is_per_user(&s->old, section) &&
+	return samba_section_obstacle(&s->old.conf, section) != NULL ||
+	       (is_per_user(&s->old.conf, section) &&
 		!smb_list_has_exactly(smb_conf_text(cluster, 0, PER_USER_SETTING, ""),
-				      s->old.sections[section].name));
+				      s->old.conf.sections[section].name));
 }
 
 static void share_leave(struct setup *s, size_t section, const char *why, struct texts *left)
 {
-	const char *name = s->old.sections[section].name;
+	const char *name = s->old.conf.sections[section].name;
 
 	texts_add(left, "[%s] is not taken over: %s", name, why);
-	if (smb_conf_text(&s->old, 0, "default service", "")[0] != '\0')
+	if (smb_conf_text(&s->old.conf, 0, "default service", "")[0] != '\0')
 		setup_refuse(s,
 			     "[%s] is not taken over, so its clients would get the \"default "
 			     "service\"; delete one of the two",
@@ -231,7 +231,7 @@ static void share_leave(struct setup *s, size_t section, const char *why, struct
 
 static void share_add(struct setup *s, size_t section, const char *path)
 {
-	const char *name = s->old.sections[section].name;
+	const char *name = s->old.conf.sections[section].name;
 
 	for (size_t i = 0; i < s->n_shares && s->share[i].old == 0; i++)
 		if (name_equal(name, s->share[i].name))
@@ -240,15 +240,15 @@ static void share_add(struct setup *s, size_t section, const char *path)
 			    name);
 	s->share[s->n_shares++] =
 	    (struct setup_share){ text_copy(name), text_copy(path), section,
-				  share_below_home(&s->old, section) != NULL };
+				  share_below_home(&s->old.conf, section) != NULL };
 }
 
 static void fixed_take(struct setup *s, size_t section)
 {
-	const char *name = s->old.sections[section].name;
+	const char *name = s->old.conf.sections[section].name;
 	char path[PATH_MAX];
 
-	if (strchr(name, '%') == NULL && share_path(&s->old, section, path) == SHARE_WHOLE)
+	if (strchr(name, '%') == NULL && share_path(&s->old.conf, section, path) == SHARE_WHOLE)
 		share_add(s, section, path);
 	else
 		setup_refuse(
@@ -280,16 +280,16 @@ void takeover_shares_read(struct setup *s)
 	const size_t n_refusals = s->refusals.n;
 	struct texts left = { .n = 0 };
 
-	for (size_t i = 1; i < s->old.n_sections; i++) {
-		const char *obstacle = samba_section_obstacle(&s->old, i);
+	for (size_t i = 1; i < s->old.conf.n_sections; i++) {
+		const char *obstacle = samba_section_obstacle(&s->old.conf, i);
 
 		if (obstacle != NULL)
 			share_leave(s, i, obstacle, &s->plan);
-		else if (!is_per_user(&s->old, i))
+		else if (!is_per_user(&s->old.conf, i))
 			fixed_take(s, i);
 	}
-	for (size_t i = 1; i < s->old.n_sections; i++)
-		if (samba_section_obstacle(&s->old, i) == NULL && is_per_user(&s->old, i))
+	for (size_t i = 1; i < s->old.conf.n_sections; i++)
+		if (samba_section_obstacle(&s->old.conf, i) == NULL && is_per_user(&s->old.conf, i))
 			per_user_take(s, i, &left);
 	if (s->n_shares == 0 && s->refusals.n == n_refusals)
 		setup_refuse(s, "%s has no share that the cluster can get; add one with --share",

@@ -37,7 +37,7 @@ static const char *share_of(TDB_DATA key)
 /* share may be NULL */
 static bool is_added(const struct setup *s, const char *share)
 {
-	return share != NULL && samba_index_find(&s->old_index, share) != 0 &&
+	return share != NULL && samba_index_find(&s->old.index, share) != 0 &&
 	       samba_index_find(&s->registry.own_index, share) == 0;
 }
 
@@ -110,7 +110,7 @@ static int users_compare(struct setup *s, const char *path)
 			error = -EIO;
 		else if (c.n_old != c.n_cluster)
 			error = -EEXIST;
-		s->has_old_users = error == 0;
+		s->takeover.has_users = error == 0;
 	}
 	if (c.old != NULL)
 		(void)tdb_close(c.old);
@@ -146,7 +146,7 @@ static int permissions_compare(void *arg, const struct cotdb_record *r)
  * restrict it. */
 static void permissions_check(struct setup *s)
 {
-	char *path = old_server_database(&s->old_all.conf, SHARE_INFO);
+	char *path = old_server_database(&s->old.all.conf, SHARE_INFO);
 	struct permissions p = { s, tdb_open(path, 0, TDB_DEFAULT, O_RDONLY, 0) };
 	int error = p.old == NULL && errno != ENOENT ? -errno : 0;
 	struct cotdb_db *db;
@@ -176,7 +176,7 @@ void takeover_users_check(struct setup *s)
 
 	if (!s->is_takeover)
 		return;
-	path = old_server_database(&s->old_all.conf, PASSDB);
+	path = old_server_database(&s->old.all.conf, PASSDB);
 	error = users_compare(s, path);
 	if (error == -EEXIST)
 		setup_refuse(s,
@@ -220,7 +220,7 @@ static int database_take(struct setup *s, const char *name)
 
 	if (error != 0)
 		return tool_fail_errno(s->t, error, s->t->client_socket);
-	path = old_server_database(&s->old_all.conf, name);
+	path = old_server_database(&s->old.all.conf, name);
 	error = database_copy(h, name, path, s->stage == SETUP_DONE ? s : NULL);
 	if (error != 0)
 		code =
@@ -255,7 +255,7 @@ int takeover_users(struct setup *s)
 	if (!s->is_takeover)
 		return 0;
 	if ((code = takeover_share_permissions(s)) != 0 || (code = sid_take(s)) != 0 ||
-	    s->has_old_users)
+	    s->takeover.has_users)
 		return code;
 	for (size_t i = 0; code == 0 && i < sizeof(databases) / sizeof(databases[0]); i++)
 		code = database_take(s, databases[i]);

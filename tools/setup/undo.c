@@ -72,10 +72,10 @@ static void objects_find(struct setup *s, const struct texts *own)
 	}
 	FOR_EACH_CHILD (n, edit_section(s->cib->doc, "resources"), NULL)
 		if (texts_have(own, attr_of(n, "id")))
-			texts_add(&s->to_delete, "%s", attr_of(n, "id"));
+			texts_add(&s->undo.to_delete, "%s", attr_of(n, "id"));
 	FOR_EACH_CHILD (n, edit_section(s->cib->doc, "constraints"), NULL)
 		if (constraint_goes(s, own, n))
-			texts_add(&s->to_delete, "%s", attr_of(n, "id"));
+			texts_add(&s->undo.to_delete, "%s", attr_of(n, "id"));
 }
 
 /* Makes s->after the CIB in which the file server is stopped */
@@ -102,7 +102,7 @@ static void resources_plan(struct setup *s)
 		setup_refuse(s, "Pacemaker would not stop cotdb; end the maintenance first");
 	owned_list(s->cib, &s->owned, &own);
 	objects_find(s, &own);
-	all = texts_join(&s->to_delete, " ");
+	all = texts_join(&s->undo.to_delete, " ");
 	texts_add(&s->plan, "Pacemaker: stop the file server, which disconnects all clients");
 	if (s->refusals.n == 0)
 		stop_plan(s, &own);
@@ -145,7 +145,7 @@ void undo_plan(struct setup *s)
 /* Deletes the objects in one transaction. An id is a name of XML, so it has no quote. */
 static int objects_delete(struct setup *s)
 {
-	char *any = texts_join(&s->to_delete, "' or @id='");
+	char *any = texts_join(&s->undo.to_delete, "' or @id='");
 	char *xpath = text_format(
 	    "/cib/configuration/*[self::resources or self::constraints]/*[@id='%s']", any);
 	int code =

@@ -32,7 +32,7 @@ char *undo_kept_path(const char *path);
 /* ---- undo_conf.c ---- */
 
 /* The single server's smb.conf with the cluster's settings and shares; the caller's to free(). NULL: the old one still
- * has them all, or there is a refusal. Adds what is not carried back to `lost`. It needs s->old and s->old_all. */
+ * has them all, or there is a refusal. Adds what is not carried back to `lost`. It needs s->old.conf and s->old.all. */
 char *undo_conf_make(struct setup *s, const struct samba_config *cluster, struct texts *lost);
 
 #endif

@@ -65,7 +65,7 @@ static bool has_usershares(const struct setup *s)
 	struct texts names = { .n = 0 };
 	bool has_any;
 
-	takeover_usershares_list(&s->old_all.conf, &names);
+	takeover_usershares_list(&s->old.all.conf, &names);
 	has_any = names.n > 0;
 	texts_free(&names);
 	return has_any;
@@ -115,7 +115,7 @@ static void settings_print(const struct way_back *b, FILE *out, const struct smb
 /* The caller frees the result */
 static char *text_make(const struct way_back *b)
 {
-	const struct smb_conf *old = &b->s->old;
+	const struct smb_conf *old = &b->s->old.conf;
 	char *text = NULL;
 	size_t size;
 	FILE *out = open_memstream(&text, &size);
@@ -180,7 +180,7 @@ static char *text_prove(struct way_back *b, const struct samba_config *cluster)
 	struct samba_config loaded;
 	char *text;
 
-	samba_obstacles_find(cluster, smb_conf_text(&b->s->old_all.conf, 0, "netbios name", ""),
+	samba_obstacles_find(cluster, smb_conf_text(&b->s->old.all.conf, 0, "netbios name", ""),
 			     obstacle_close, b);
 	text = text_make(b);
 	if (samba_load_text(&loaded, text, false, command_change_ms()))
@@ -199,7 +199,7 @@ static char *text_prove(struct way_back *b, const struct samba_config *cluster)
 /* What only a new file has to do without */
 static void omissions_name(const struct way_back *b)
 {
-	const struct smb_conf *old = &b->s->old_all.conf;
+	const struct smb_conf *old = &b->s->old.all.conf;
 	const char *map = smb_conf_text(b->cluster, 0, "username map", "");
 
 	for (size_t i = 1; i < old->n_sections; i++)
@@ -227,7 +227,7 @@ static void losses_name(const struct way_back *b)
 	if (samba_binds_interfaces(b->cluster))
 		texts_add(b->lost, "\"interfaces = %s\" is not carried back: %s",
 			  smb_conf_text(b->cluster, 0, "interfaces", ""),
-			  samba_binds_interfaces(&b->s->old)
+			  samba_binds_interfaces(&b->s->old.conf)
 			      ? "the old server's own list counts again"
 			      : "the server listens on all interfaces");
 }
@@ -247,7 +247,7 @@ char *undo_conf_make(struct setup *s, const struct samba_config *cluster, struct
 	if (b.is_closed == NULL)
 		abort();
 	losses_name(&b);
-	samba_compare(&s->old_all.conf, b.cluster, false, change_note, &b);
+	samba_compare(&s->old.all.conf, b.cluster, false, change_note, &b);
 	b.has_changed |= samba_line_next_variable_include(&line);
 	if (b.has_changed && !samba_load(&defaults, "/dev/null", SAMBA_ALL, command_query_ms())) {
 		setup_refuse(s, "%s: %s", s->node, defaults.failure);

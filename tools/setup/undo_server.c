@@ -83,7 +83,7 @@ static const char *own_attribute(const struct setup *s)
 	const char *now = attribute_of(s, s->node);
 
 	if (s->stage == SETUP_DONE && s->is_cotdb_active)
-		return s->has_newest_replicas ? persistent_dir(s) : OUTDATED;
+		return s->undo.has_newest_replicas ? persistent_dir(s) : OUTDATED;
 	if (s->stage == SETUP_DONE && is_same(now, UNSERVED))
 		return OUTDATED;
 	if (now != NULL)
@@ -104,7 +104,7 @@ static bool has_all_disks(const struct setup *s)
 	bool has_all = true;
 
 	for (size_t i = 0; i < COUNT(databases); i++) {
-		char *path = old_server_database(&s->old_all.conf, databases[i]);
+		char *path = old_server_database(&s->old.all.conf, databases[i]);
 
 		has_all &= storage_is_all_mounted(s, path);
 		free(path);
@@ -118,9 +118,9 @@ static char *peer_attribute(const struct setup *s)
 	struct texts marks = { .n = 0 };
 	char *all, *attribute;
 
-	for (size_t i = 0; s->was_server && own_attribute(s)[0] == '/' && i < COUNT(databases);
+	for (size_t i = 0; s->undo.was_server && own_attribute(s)[0] == '/' && i < COUNT(databases);
 	     i++) {
-		char *path = old_server_database(&s->old_all.conf, databases[i]),
+		char *path = old_server_database(&s->old.all.conf, databases[i]),
 		     *mark = database_mark(path);
 
 		if (storage_mount_point(s, path) != NULL)
@@ -298,16 +298,16 @@ static bool old_server_read(struct setup *s)
 	if (!local_is_prepared() || access(SMB_CONF_BEFORE, F_OK) != 0)
 		return false;
 	if (samba_load(&changed, SMB_CONF_BEFORE, SAMBA_CHANGED, command_query_ms()) &&
-	    samba_load(&s->old_all, SMB_CONF_BEFORE, SAMBA_ALL, command_query_ms())) {
-		s->old = changed.conf;
+	    samba_load(&s->old.all, SMB_CONF_BEFORE, SAMBA_ALL, command_query_ms())) {
+		s->old.conf = changed.conf;
 		changed.conf = (struct smb_conf){ .text = NULL };
 	} else {
 		setup_refuse(s, "testparm cannot read " SMB_CONF_BEFORE " on %s: %s" UNDO_BY_HAND,
 			     s->node,
-			     changed.failure != NULL ? changed.failure : s->old_all.failure);
+			     changed.failure != NULL ? changed.failure : s->old.all.failure);
 	}
 	samba_config_free(&changed);
-	return s->old.n_sections > 0 && old_server_is_used(&s->old_all.conf);
+	return s->old.conf.n_sections > 0 && old_server_is_used(&s->old.all.conf);
 }
 
 /* Says why this node is not restored now. Returns false if it is. */
@@ -341,7 +341,7 @@ static void own_status_read(struct setup *s)
 	json *answer = text != NULL ? json_tokener_parse(text) : NULL;
 
 	s->is_cotdb_active = text != NULL;
-	s->has_newest_replicas = has_newest_replicas(answer);
+	s->undo.has_newest_replicas = has_newest_replicas(answer);
 	json_object_put(answer);
 	free(text);
 }
@@ -352,14 +352,15 @@ void undo_server_plan(struct setup *s)
 	const char *attribute, *directory;
 
 	own_status_read(s);
-	s->was_server = old_server_read(s);
+	s->undo.was_server = old_server_read(s);
 	storage_read(s);
 	attribute = own_attribute(s);
-	if (!s->was_server || strcmp(attribute, UNSERVED) == 0) {
+	if (!s->undo.was_server || strcmp(attribute, UNSERVED) == 0) {
 		texts_add(&s->plan, "%s: restore smb.conf%s", s->node,
-			  s->was_server ? "; its server has the users, passwords and shares from "
-					  "before the take-over"
-					: "");
+			  s->undo.was_server
+			      ? "; its server has the users, passwords and shares from "
+				"before the take-over"
+			      : "");
 		return;
 	}
 	/* The other nodes can be undone without this one */
@@ -394,7 +395,7 @@ static int databases_hand_back(struct setup *s, const struct copy *c, const char
 	int code = 0;
 
 	for (size_t i = 0; code == 0 && i < COUNT(databases); i++) {
-		char *path = old_server_database(&s->old_all.conf, databases[i]);
+		char *path = old_server_database(&s->old.all.conf, databases[i]);
 		char *mark = database_mark(path);
 		const int error =
 		    strstr(attribute, mark) == NULL || storage_mount_point(s, path) == NULL
@@ -449,7 +450,7 @@ int undo_server_end(struct setup *s)
 	const char *attribute = own_attribute(s);
 	int code;
 
-	if (!s->was_server || strcmp(attribute, UNSERVED) == 0)
+	if (!s->undo.was_server || strcmp(attribute, UNSERVED) == 0)
 		code = local_restore(s, NULL, NULL);
 	else if (obstacle_explain(s, attribute, &s->refusals))
 		code = report_refusals(s, "this node is not restored");
