@@ -11,6 +11,8 @@
 #define SMB_CONF_BEFORE SMB_CONF_PATH ".before-cotdb"
 /* The setting in [global] with the SID that the server is meant to have */
 #define SMB_SID_SETTING "cotdb:sid"
+/* The setting in [global] that is "yes" once a take-over has copied and compared the old databases */
+#define SMB_COPIED_SETTING "cotdb:copied databases"
 
 struct smb_setting {
 	const char *name, *value;
