@@ -42,6 +42,16 @@ TABLE = {
                      "Name a directory in which the user may write, as in cotdb verify -U USER SHARE/DIRECTORY, or "
                      "run verify as another user."),
     "read-only": (NOTE, "Read-only for all users: only listing was tested.", ""),
+    "write-untested": (NOTE, "Only listing was tested, because a test file might stay for good: {reason}.", ""),
+    "delete-denied": (UNKNOWN, "This user may create files here, but not delete them. The tests have stopped, and "
+                      "{file} is left.",
+                      "Delete it as root on a node. If the share is meant to keep all files, name only the other "
+                      "shares from now on."),
+    "reopen-denied": (UNKNOWN, "This user may create files here, but not open them again, so locks were not tested.",
+                      "If the share is meant as a drop box, name only the other shares. Otherwise check create mask, "
+                      "inherit owner and the directory's ACL."),
+    "files-recycled": (NOTE, "The test files may now be in the share's recycle bin.",
+                       "Add cotdb-verify-*.tmp to the share's recycle:exclude."),
     "access-differs": (FAILED, "The user's rights depend on the node: {rights}.",
                        "Compare the share's settings (testparm -s) and the user's ids (id USER) on these nodes, and "
                        "check that each has mounted the filesystem."),

@@ -125,6 +125,7 @@ def failover_test(job: Job, account: Account, outcomes: dict[Share, Outcome], no
                   findings: Findings, progress: output.Progress) -> dict | None:
     address = address_choose(job)
     share = next((share for share, outcome in outcomes.items() if outcome.tests["write"] == output.PASSED
+                  and finding("reopen-denied") not in outcome.findings
                   and not any(share.name.lower() in node.excused for node in nodes)), None)
     staying = [node for node in nodes if address and node.address != address["address"]]
     if findings.verdict() == FAILED:

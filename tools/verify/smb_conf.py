@@ -2,11 +2,13 @@
 """This node's smb.conf. It names the hidden shares and explains what a client sees, but proves nothing."""
 from __future__ import annotations
 
+import fnmatch
 import functools
 import os
 import re
 import shlex
 import socket
+import stat
 
 from .job import Job, run
 from .pacemaker import smbd_config
@@ -72,7 +74,31 @@ class SmbConf:
             return "a printer"
         if self.get(share, "available") == "No":
             return UNAVAILABLE
-        return "a referral to another server" if self.get(share, "msdfs proxy") else None
+        is_proxy = self.get(share, "msdfs proxy") and self.globals.get("host msdfs") != "No"
+        return "a referral to another server" if is_proxy else None
+
+    def has_module(self, share: str, name: str) -> bool:
+        """A module may be given by its path, and with a parameter behind a colon (Samba's vfs_init_custom())"""
+        return any(os.path.basename(word.partition(":")[0]).removesuffix(".so") == name
+                   for word in list_split(self.get(share, "vfs objects")))
+
+    def why_files_stay(self, share: str, directory: str) -> str | None:
+        """Why a user may be unable to delete a new file there. This can hang, because it examines the directory."""
+        if self.has_module(share, "worm"):
+            return "the share has the module worm"
+        # acl_xattr deletes as root what the user may not (acl_common_remove_object())
+        if self.get(share, "inherit owner", "no") == "no" or self.has_module(share, "acl_xattr"):
+            return None
+        try:
+            mode = os.stat(os.path.join(self.get(share, "path").strip('"'), directory)).st_mode
+        except OSError:     # such as for a path with a variable
+            return None
+        return "the share has inherit owner, and its directory has the sticky bit" if mode & stat.S_ISVTX else None
+
+    def recycles(self, share: str, file: str) -> bool:
+        return self.has_module(share, "recycle") and not any(
+            fnmatch.fnmatchcase(file, pattern.replace("[", "[[]"))
+            for pattern in list_split(self.get(share, "recycle:exclude")))
 
     def coherence_fix(self, share: str) -> str:
         """The fix for a filesystem that serves old data from a cache"""
@@ -85,6 +111,10 @@ class SmbConf:
             return CEPH_FIX + "."
         return (f"Turn off the filesystem's client caches; see doc/filesystems.md. With ceph-fuse: {CEPH_FIX}. "
                 f"With GlusterFS: {GLUSTER_MOUNT}{gluster_fix('VOLUME')}")
+
+
+def list_split(text: str) -> list[str]:
+    return re.findall(r'[^\s,;"]+', text.lower())
 
 
 def gluster_fix(volume: str) -> str:

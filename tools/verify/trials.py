@@ -4,6 +4,9 @@
 Through each route, the user lists the share and writes a file. Then the nodes form a ring: each holds a file, a lock
 and an oplock against the next one. That gives every node both roles in linear time. Last, all nodes in turn add 1 to a
 number under a lock. They keep the file open meanwhile, as a database does, because an open may refresh a stale cache.
+
+Some shares are meant to keep every file. Where smb.conf shows that, nothing is written. Elsewhere the first file that
+cannot be deleted is also the last that is made.
 """
 from __future__ import annotations
 
@@ -18,9 +21,11 @@ from .output import NOT_TESTED, PASSED, TESTS
 from .routes import Route
 from .shares import Share
 from .smb_conf import SmbConf
+from .workers import bounded
 
 ROUNDS = 10     # of the counter
 MISSING, CLOSED, LISTING, WRITING = "missing", "no access", "read only", "read and write"
+ADDING, UNTRIED = "write but not delete", "read, with writing untested"
 
 
 @dataclass
@@ -32,6 +37,10 @@ class Outcome:
 
 class NotShared(Exception):
     """The second node of a pair does not have the file of the first."""
+
+
+class NotReopened(Exception):
+    """The user may not open a new file again, even through the node that has made it."""
 
 
 def is_refused(attempt: Callable[[], None], *statuses: str) -> bool:
@@ -65,12 +74,15 @@ class Trial:
         self.trees: list[Tree] = []
         self.ring: list[tuple[str, Tree]] = []      # the nodes through which the user can write
         self.files: set[str] = set()                # whose deletion smbd has not confirmed
+        self.why_not_write: Finding | None = None
 
     def run(self) -> Outcome:
         self.access_test()
         if len(self.ring) > 1:
             self.ring_test()
         self.files_remove()
+        if self.ring and self.conf.recycles(self.share.name, client.file_name()):
+            self.outcome.findings.append(finding("files-recycled"))
         for tree in self.trees:
             tree.close()
         return self.outcome
@@ -107,6 +119,14 @@ class Trial:
             if not file.is_closed:
                 self.files.add(name)
 
+    def may_write(self) -> bool:
+        if self.why_not_write is None:
+            with bounded(self.sessions.account.timeout_ms / 1000):
+                reason = self.conf.why_files_stay(self.share.name, self.share.directory)
+            if reason:
+                self.why_not_write = finding("write-untested", reason=reason)
+        return self.why_not_write is None
+
     def files_remove(self) -> None:
         """smbd deletes the files of a lost connection, unless its node is lost too."""
         for name in sorted(self.files):
@@ -129,17 +149,24 @@ class Trial:
             self.trees.append(tree)
             step = "listing files"
             tree.list()
+            if not self.may_write():
+                return UNTRIED
             test, step = "write", "creating a file"
-            with self.scratch(tree) as (_, file):
+            with self.scratch(tree) as (name, file):
                 step = "writing a file"
                 file.write(1)
                 if file.read() != 1:
                     raise SmbError("Wrong data", route.address)
+                step = "deleting a file"
         except SmbError as e:
             if step == "logging in":
                 self.outcome.silent.add(route.address)
             elif e.status == "NT_STATUS_BAD_NETWORK_NAME":
                 return MISSING
+            elif e.status == DENIED and step == "deleting a file":
+                self.files.remove(name)
+                self.why_not_write = finding("delete-denied", file=name)
+                return ADDING
             elif e.status == DENIED and step != "writing a file":
                 return CLOSED if test == "list" else LISTING
             self.error_note(test, e, step)
@@ -156,7 +183,7 @@ class Trial:
             names.setdefault(self.rights_through(route, 0), []).append(route.name)
         if len(nodes) == len(self.ring) == 1:
             self.rights_through(nodes[0], 1)
-        if set(names) <= {LISTING, WRITING} and tests["list"] != FAILED:
+        if set(names) <= {LISTING, ADDING, WRITING, UNTRIED} and tests["list"] != FAILED:
             tests["list"] = PASSED
         if set(names) == {WRITING} and tests["write"] != FAILED:
             tests["write"] = PASSED
@@ -164,7 +191,11 @@ class Trial:
             findings.append(finding("no-home"))
         elif MISSING in names:
             self.fail("list", finding("share-missing", routes=", ".join(names[MISSING])))
-        rights = [right for right in (CLOSED, LISTING, WRITING) if right in names]
+        if self.why_not_write:
+            findings.append(self.why_not_write)
+        rights = [right for right in (CLOSED, LISTING, ADDING, WRITING) if right in names]
+        if CLOSED in names and UNTRIED in names:
+            rights.append(UNTRIED)
         if len(rights) > 1:
             text = "; ".join(f"{right} through {', '.join(names[right])}" for right in rights)
             self.fail("list" if CLOSED in rights else "write", finding("access-differs", rights=text))
@@ -175,6 +206,15 @@ class Trial:
 
     # ---- across nodes ----
 
+    @staticmethod
+    def is_denied(tree: Tree, name: str) -> bool:
+        """smbd checks the user's rights before it looks for other opens (open_file_ntcreate())"""
+        try:
+            tree.open(name).close()
+        except SmbError as e:
+            return e.status == DENIED
+        return False
+
     def open_is_refused(self, holder: Tree, other: Tree) -> bool | None:
         with self.scratch(holder, sharing=client.SHARE_NONE) as (name, _):
             try:
@@ -182,6 +222,8 @@ class Trial:
             except SmbError as e:
                 if e.status == NOT_FOUND:
                     raise NotShared from None
+                if e.status == DENIED and self.is_denied(holder, name):
+                    raise NotReopened from None
                 raise
 
     def lock_is_refused(self, holder: Tree, other: Tree) -> bool | None:
@@ -252,5 +294,7 @@ class Trial:
                 self.outcome.tests[test] = PASSED
             else:
                 self.fail(test, finding("lost-updates", fix=self.conf.coherence_fix(self.share.name)))
+        except NotReopened:
+            self.outcome.findings.append(finding("reopen-denied"))
         except SmbError as e:
             self.error_note(test, e, step)

@@ -39,6 +39,7 @@ ELSEWHERE = {
                                "check/restriction-lost", "health/home-local", "usermod --home"),
     "samba/test_streams.py": ("health/stream-ids-differ", "check/stream-ids-differ"),
     "samba/test_verify_domain.py": ("verify/name-unresolved", "net ads dns"),
+    "samba/test_verify_write_once.py": ("verify/delete-denied", "verify/reopen-denied", "verify/files-recycled"),
     "sites/test_nfs.py": ("check/nfs-locks", "check/nfs-exposes", "check/nfs-unchecked"),
     "vm/long-lro": ("check/lro-on", "ethtool -K"),
     "vm/long-systemd-watchdog": ("check/watchdog-timeout",),
