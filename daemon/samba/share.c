@@ -92,7 +92,9 @@ enum share_reach share_path(const struct smb_conf *conf, size_t section, char pa
 		return SHARE_VFS_CEPH;
 	if (smb_list_has(modules, "glusterfs"))
 		return SHARE_VFS_GLUSTERFS;
-	if (smb_conf_text(conf, section, "msdfs proxy", "")[0] != '\0')
+	/* Without DFS, smbd serves the path (smbd_smb2_tree_connect()) */
+	if (smb_conf_text(conf, section, "msdfs proxy", "")[0] != '\0' &&
+	    smb_conf_bool(conf, 0, "host msdfs", true))
 		return SHARE_PROXY;
 	/* lp_add_home() */
 	if (is_homes && strcmp(text, smb_conf_text(conf, 0, "path", "")) == 0)

@@ -4,6 +4,7 @@
 #include "obstacles.h"
 
 #include <string.h>
+#include <strings.h>
 #include "daemon/samba/share.h"
 #include "tools/common/name.h"
 #include "tools/common/text_list.h"
@@ -11,6 +12,7 @@
 struct search {
 	const struct smb_conf *conf;
 	const char *cluster_name;
+	bool is_renamed, is_member;
 	void (*found)(const struct samba_obstacle *obstacle, void *arg);
 	void *arg;
 };
@@ -29,34 +31,85 @@ static bool has_domain(const char *list, const char *domain, char separator)
 static bool has_server_variable(const char *value)
 {
 	for (const char *at = value; (at = strchr(at, '%')) != NULL; at++)
-		if (at[1] != '\0' && strchr("hLNDij$", at[1]) != NULL)
+		if (at[1] != '\0' && strchr("hLNij$", at[1]) != NULL)
 			return true;
 	return false;
+}
+
+/* Whether %D does more in that list than in "%S, %D%w%S". There it names a server's own user a second time. */
+static bool list_needs_domain(const char *list)
+{
+	const bool has_plain_name = smb_list_has_exactly(list, "%S");
+	char word[PATH_MAX];
+
+	while (smb_list_next(&list, word, sizeof(word)))
+		if (strstr(word, "%D") != NULL && !(has_plain_name && strcmp(word, "%D%w%S") == 0))
+			return true;
+	return false;
+}
+
+/* A name that Samba cannot find in one of these lists grants more, and in the others less */
+static bool lists_excluded_users(const char *name)
+{
+	return strcmp(name, "invalid users") == 0 || strcmp(name, "read list") == 0;
+}
+
+static bool lists_users(const char *name)
+{
+	return lists_excluded_users(name) ||
+	       smb_list_has_exactly("\"valid users\" \"write list\" \"admin users\"", name);
 }
 
 static bool decides_access(const char *name)
 {
-	static const char *const names[] = {
-		"valid users", "invalid users", "read list",	  "write list", "admin users",
-		"force user",  "force group",	"path",		  "veto files", "hosts allow",
-		"hosts deny",  "username map",	"root directory",
-	};
-
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (strcmp(name, names[i]) == 0)
-			return true;
-	return false;
+	return lists_users(name) ||
+	       smb_list_has_exactly(
+		   "\"force user\" \"force group\" path \"veto files\" \"hosts allow\" "
+		   "\"hosts deny\" \"username map\" \"root directory\"",
+		   name);
 }
 
-/* The domain of a standalone server's users is its name */
-static bool names_server(const struct search *s, const char *value)
+/* %D is the domain of the user who has logged in. For a server's own user, that is the name that the server had when
+ * the user was added (samu_to_SamInfo3()). After a change of name, %D\bob therefore matches nobody, and new users get
+ * other paths. A domain's users are not affected, but a member can have users of its own too. */
+static bool domain_variable_matters(const struct search *s, const char *name, const char *value)
 {
-	const char *name = smb_conf_text(s->conf, 0, "netbios name", s->cluster_name);
+	if (s->is_member && !lists_excluded_users(name))
+		return false;
+	return lists_users(name) ? list_needs_domain(value) : strstr(value, "%D") != NULL;
+}
+
+static const char *server_name(const struct search *s)
+{
+	return smb_conf_text(s->conf, 0, "netbios name", s->cluster_name);
+}
+
+/* The domain of a server's own users is its name */
+static bool names_server(const struct search *s, const char *name, const char *value)
+{
 	const char separator = smb_conf_text(s->conf, 0, "winbind separator", "\\")[0];
 
-	return has_server_variable(value) || (!name_equal(name, s->cluster_name) &&
-					      (has_domain(value, name, separator) ||
-					       has_domain(value, s->cluster_name, separator)));
+	if (has_server_variable(value))
+		return true;
+	if (!s->is_renamed)
+		return false;
+	return has_domain(value, server_name(s), separator) ||
+	       has_domain(value, s->cluster_name, separator) ||
+	       domain_variable_matters(s, name, value);
+}
+
+/* Whether a list such as \host\share,\host.example.com\share has that host (parse_msdfs_symlink()) */
+static bool refers_to(const char *targets, const char *host)
+{
+	const size_t len = strlen(host);
+
+	for (const char *at = targets; at != NULL; at = strchr(at, ',')) {
+		at += strspn(at, ", \"\\/");
+		if (strncasecmp(at, host, len) == 0 && at[len] != '\0' &&
+		    strchr("\\/.", at[len]) != NULL)
+			return true;
+	}
+	return false;
 }
 
 static void setting_check(const struct search *s, const char *section, const char *name,
@@ -73,9 +126,13 @@ static void setting_check(const struct search *s, const char *section, const cha
 		o.why = "stores ACLs, attributes or streams by file ids that change in a cluster";
 		o.fix =
 		    "move them to extended attributes, and then take that module out of the list";
-	} else if (decides_access(name) && names_server(s, value)) {
+	} else if (decides_access(name) && names_server(s, name, value)) {
 		o.why = "depends on the server's name or address";
 		o.fix = "write it without that name or variable";
+	} else if (strcmp(name, "msdfs proxy") == 0 && s->is_renamed &&
+		   refers_to(value, server_name(s))) {
+		o.why = "sends clients to a name that the server gives up";
+		o.fix = "write the new name there";
 	} else if (name_equal(section, "IPC$") && strcmp(name, "available") != 0 &&
 		   strcmp(name, "path") != 0) {
 		/* smbd makes this share itself (lp_add_ipc()), so find_service() does not load it */
@@ -151,7 +208,16 @@ void samba_obstacles_find(const struct samba_config *server, const char *cluster
 			  void (*found)(const struct samba_obstacle *obstacle, void *arg),
 			  void *arg)
 {
-	const struct search s = { &server->conf, cluster_name, found, arg };
+	const struct search s = {
+		.conf = &server->conf,
+		.cluster_name = cluster_name,
+		.is_renamed = !name_equal(
+		    smb_conf_text(&server->conf, 0, "netbios name", cluster_name), cluster_name),
+		.is_member = server->log != NULL &&
+			     strstr(server->log, "\nServer role: ROLE_DOMAIN_MEMBER\n") != NULL,
+		.found = found,
+		.arg = arg,
+	};
 	struct samba_line line = { .rest = server->log, .section = "global" };
 
 	while (samba_line_next_variable_include(&line))

@@ -60,6 +60,8 @@ static void test_paths(void **state)
 		{ "\tpath = /a\n[homes]", "", SHARE_HOMES },
 		{ "[homes]\n\tpath = /a/%S", "/a", SHARE_PARENT },
 		{ "[s]\n\tpath = /a\n\tmsdfs proxy = \\b\\c", "", SHARE_PROXY },
+		{ "\thost msdfs = No\n[s]\n\tpath = /a\n\tmsdfs proxy = \\b\\c", "/a",
+		  SHARE_WHOLE },
 		{ "[s]\n\tpath = /a\n\tvfs objects = acl_xattr ceph_new", "", SHARE_VFS_CEPH },
 		{ "[s]\n\tpath = /a\n\tvfs objects = glusterfs", "", SHARE_VFS_GLUSTERFS },
 		{ "[s]\n\tpath = /a\n\tvfs objects = glusterfs_fuse", "/a", SHARE_WHOLE },
