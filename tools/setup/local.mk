@@ -34,6 +34,8 @@ cotdb_setup_SOURCES = \
 	tools/setup/storage.c \
 	tools/setup/takeover.c \
 	tools/setup/takeover.h \
+	tools/setup/takeover_acls.c \
+	tools/setup/takeover_acls.h \
 	tools/setup/takeover_machine.c \
 	tools/setup/takeover_proof.c \
 	tools/setup/takeover_shares.c \

@@ -43,12 +43,18 @@ static void lock_hide(const char *list, const char *name, struct layout_pairs *p
 	free(longer);
 }
 
+/* NULL: the share need not hide anything. The path of an "msdfs proxy" is empty. */
+static const char *lock_veto(const struct setup *s, const struct setup_share *share)
+{
+	return share->is_homes || share->path[0] == '\0' ? NULL : storage_lock_veto(s, share->path);
+}
+
 static void share_settings(const struct setup *s, const struct setup_share *share,
 			   const struct smb_conf *now, bool is_root_local,
 			   struct layout_pairs *pairs)
 {
 	const char *list = smb_conf_text(now, 0, VETO, "");
-	const char *lock = share->is_homes ? NULL : storage_lock_veto(s, share->path);
+	const char *lock = lock_veto(s, share);
 
 	layout_samba_share(pairs, share->path, is_root_local);
 	if (share->old != 0) {
@@ -91,7 +97,7 @@ static void existing_compare(struct setup *s, const struct setup_share *share,
 	const size_t in_own = samba_index_find(&s->registry.own_index, share->name);
 	const char *path = smb_conf_text(now, section, "path", "");
 	const char *vetoed = smb_conf_text(now, section, VETO, "");
-	const char *lock = share->is_homes ? NULL : storage_lock_veto(s, share->path);
+	const char *lock = lock_veto(s, share);
 	struct layout_pairs wanted = { .n = 0 }, missing = { .n = 0 };
 
 	share_settings(s, share, now, false, &wanted);

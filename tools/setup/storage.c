@@ -81,6 +81,12 @@ static struct setup_storage storage_of(struct setup *s, const char *path)
 	return found;
 }
 
+/* An "msdfs proxy" of the old server has none */
+static bool share_has_directory(const struct setup_share *share)
+{
+	return share->path[0] != '\0';
+}
+
 /* Prints an errno for each share's directory, as soon as it is known */
 static int directories_test(const void *arg)
 {
@@ -89,9 +95,10 @@ static int directories_test(const void *arg)
 
 	for (size_t i = 0; i < s->n_shares; i++)
 		(void)dprintf(STDOUT_FILENO, "%d\n",
-			      stat(s->share[i].path, &st) != 0 ? errno
-			      : S_ISDIR(st.st_mode)	       ? 0
-							       : ENOTDIR);
+			      !share_has_directory(&s->share[i]) ? 0
+			      : stat(s->share[i].path, &st) != 0 ? errno
+			      : S_ISDIR(st.st_mode)		 ? 0
+								 : ENOTDIR);
 	return 0;
 }
 
@@ -390,8 +397,11 @@ void storage_check(struct setup *s)
 	if (s->mounts.n == 0)
 		return;
 	for (size_t i = 0; i < s->n_shares; i++) {
-		struct setup_storage found = storage_of(s, s->share[i].path);
+		struct setup_storage found;
 
+		if (!share_has_directory(&s->share[i]))
+			continue;
+		found = storage_of(s, s->share[i].path);
 		if (s->storage.mount_point == NULL) {
 			s->storage = found;
 			s->storage_share = found.mount_point != NULL ? &s->share[i] : NULL;

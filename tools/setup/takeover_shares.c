@@ -4,6 +4,7 @@
  *
  * A share with a fixed directory has to be on the cluster filesystem. One with a directory for each client, such as
  * [homes], is left out unless these are there too, because distributions enable [homes] whether or not anybody uses it.
+ * An "msdfs proxy" only sends its clients to another server, so it needs no directory.
  */
 #include "config.h"
 #include "takeover.h"
@@ -13,6 +14,7 @@
 #include "daemon/samba/account_table.h"
 #include "daemon/samba/share.h"
 #include "lib/shell_word.h"
+#include "takeover_acls.h"
 #include "tools/common/name.h"
 #include "tools/smb_conf/obstacles.h"
 
@@ -180,6 +182,14 @@ static bool is_per_user(const struct smb_conf *conf, size_t section)
 		share_below_home(conf, section) != NULL);
 }
 
+static bool is_proxy(const struct smb_conf *conf, size_t section)
+{
+	char path[PATH_MAX];
+
+	return strchr(conf->sections[section].name, '%') == NULL &&
+	       share_path(conf, section, path) == SHARE_PROXY;
+}
+
 /* Sets path to a directory that contains the clients' own. Returns as homes_place() does. */
 static char *per_user_place(struct setup *s, size_t section, char path[PATH_MAX])
 {
@@ -285,17 +295,23 @@ void takeover_shares_read(struct setup *s)
 
 		if (obstacle != NULL)
 			share_leave(s, i, obstacle, &s->plan);
-		else if (!is_per_user(&s->old.conf, i))
+		else if (!is_per_user(&s->old.conf, i) && !is_proxy(&s->old.conf, i))
 			fixed_take(s, i);
 	}
 	for (size_t i = 1; i < s->old.conf.n_sections; i++)
 		if (samba_section_obstacle(&s->old.conf, i) == NULL && is_per_user(&s->old.conf, i))
 			per_user_take(s, i, &left);
 	if (s->n_shares == 0 && s->refusals.n == n_refusals)
-		setup_refuse(s, "%s has no share that the cluster can get; add one with --share",
-			     local_old_conf());
+		setup_refuse(
+		    s, "%s has no share with files that the cluster can get; add one with --share",
+		    local_old_conf());
+	/* These come last, and only beside others, so that the first share always has a directory */
+	for (size_t i = 1; s->n_shares > 0 && i < s->old.conf.n_sections; i++)
+		if (samba_section_obstacle(&s->old.conf, i) == NULL && is_proxy(&s->old.conf, i))
+			share_add(s, i, "");
 	/* A refusal comes without the plan */
 	for (size_t i = 0; i < left.n; i++)
 		texts_add(s->n_shares > 0 ? &s->plan : &s->refusals, "%s", left.text[i]);
 	texts_free(&left);
+	takeover_acls_check(s);
 }
