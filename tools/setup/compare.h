@@ -24,6 +24,9 @@ const char *constraint_base(const xmlNode *constraint);
 /* Whether the constraint has release 0.4's pattern, which matches any resource that is named like an address */
 bool constraint_has_old_pattern(const xmlNode *constraint);
 
+/* failures.c: takes the failures that this run will clear out of that copy of the CIB */
+void failures_forget(struct setup *s, xmlDoc *doc);
+
 /* forecast.c: what Pacemaker's scheduler makes of a changed CIB */
 /* Adds the running resources that the change would stop or move to s->plan, unless they are among those that are
  * expected to */

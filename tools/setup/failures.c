@@ -50,16 +50,16 @@ static void failure_forget(xmlNode *parent, const char *id)
 	}
 }
 
-static void failure_plan(struct setup *s, xmlDoc *cleared, const struct cib_primitive *p,
-			 const struct cib_node *node)
+static void failure_forget_on(xmlDoc *doc, const struct cib_primitive *p,
+			      const struct cib_node *node)
 {
-	step_add(s, p, node);
-	FOR_EACH_CHILD (state, child_of(xmlDocGetRootElement(cleared), "status"), "node_state")
+	FOR_EACH_CHILD (state, child_of(xmlDocGetRootElement(doc), "status"), "node_state")
 		if (is_same(attr_of(state, "id"), node->id))
 			failure_forget(state, p->id);
 }
 
-/* Clears the failures in that copy of the CIB, or else in the cluster. *n counts them. */
+/* Clears the failures in that copy of the CIB, or else in the cluster. Unless n is NULL, it counts them and adds them to
+ * the plan. */
 static int failures_visit(struct setup *s, const struct cib *cib, xmlDoc *cleared, size_t *n)
 {
 	struct setup_owned owned;
@@ -74,9 +74,12 @@ static int failures_visit(struct setup *s, const struct cib *cib, xmlDoc *cleare
 
 			if (!is_to_clear(s, node, p))
 				continue;
-			++*n;
+			if (n != NULL) {
+				++*n;
+				step_add(s, p, node);
+			}
 			if (cleared != NULL)
-				failure_plan(s, cleared, p, node);
+				failure_forget_on(cleared, p, node);
 			else
 				code =
 				    command_change(s,
@@ -87,6 +90,11 @@ static int failures_visit(struct setup *s, const struct cib *cib, xmlDoc *cleare
 	}
 	owned_free(&owned);
 	return code;
+}
+
+void failures_forget(struct setup *s, xmlDoc *doc)
+{
+	(void)failures_visit(s, s->cib, doc, NULL);
 }
 
 /* Without its failure, a resource may move back */
@@ -108,7 +116,7 @@ int failures_clear(struct setup *s)
 
 	if (code != 0)
 		return code;
-	code = failures_visit(s, cib, NULL, &(size_t){ 0 });
+	code = failures_visit(s, cib, NULL, NULL);
 	cib_free(cib);
 	return code;
 }

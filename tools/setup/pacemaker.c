@@ -224,6 +224,7 @@ void pacemaker_plan(struct setup *s)
 	if (is_held)
 		hold_set(released, NULL);
 	forecast_disturbances(s, released, &(struct texts){ .n = 0 });
+	failures_forget(s, released);
 	forecast_failover(s, released);
 	xmlFreeDoc(released);
 }
