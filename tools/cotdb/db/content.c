@@ -13,6 +13,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <tdb.h>
@@ -219,13 +220,13 @@ struct walk {
 static int tdb_record(struct tdb_context *tdb, TDB_DATA key, TDB_DATA data, void *private_data)
 {
 	struct walk *w = private_data;
-	struct ctdb_record_header header;
-	struct slice body;
+	struct ctdb_record_header header = { .rsn = 0 };
+	struct slice body = slice_of(data.dptr, data.dsize);
 
 	(void)tdb;
 	if (data.dsize == 0)
 		return 0;
-	if (ctdb_record_split(slice_of(data.dptr, data.dsize), &header, &body)) {
+	if (w->c->form != CONTENT_PLAIN && ctdb_record_split(body, &header, &body)) {
 		w->has_no_header = true;
 		return 1;
 	}
@@ -255,6 +256,25 @@ static int copy_open(const char *path, struct tdb_context **tdb, char *why, size
 	return -EBADMSG;
 }
 
+static size_t stored_len(struct tdb_context *tdb, const char *key)
+{
+	TDB_DATA value =
+	    tdb_fetch(tdb, (TDB_DATA){ (unsigned char *)(uintptr_t)key, strlen(key) + 1 });
+
+	free(value.dptr);
+	return value.dptr != NULL ? value.dsize : 0;
+}
+
+/* Whether Samba has written the file without clustering. Each of its id mapping databases, and share_info.tdb, has one
+ * of these numbers, which are shorter than a header. Every commit of a cluster writes a sequence number. */
+static bool tdb_is_plain(struct tdb_context *tdb)
+{
+	return stored_len(tdb, CONTENT_SEQUENCE) == 0 &&
+	       (stored_len(tdb, "GROUP HWM") == sizeof(uint32_t) ||
+		stored_len(tdb, "NEXT RANGE") == sizeof(uint32_t) ||
+		stored_len(tdb, "INFO/version") == sizeof(uint32_t));
+}
+
 static int tdb_read_all(struct content *c, const char *path, char *why, size_t why_size)
 {
 	struct walk w = { .c = c };
@@ -263,6 +283,8 @@ static int tdb_read_all(struct content *c, const char *path, char *why, size_t w
 
 	if (rc != 0)
 		return rc;
+	if (c->form == CONTENT_EITHER)
+		c->form = tdb_is_plain(tdb) ? CONTENT_PLAIN : CONTENT_WITH_HEADERS;
 	rc = tdb_traverse_read(tdb, tdb_record, &w) < 0 ? -EIO : w.rc;
 	(void)tdb_close(tdb);
 	if (!w.has_no_header)
@@ -493,15 +515,22 @@ const char *content_strerror(int rc)
 		   : strerror(-rc);
 }
 
-int content_of_file(struct content *c, const char *path, char *why, size_t why_size)
+int content_of_file_as(struct content *c, enum content_form form, const char *path, char *why,
+		       size_t why_size)
 {
 	int rc = content_of_backup_file(c, path, why, why_size);
 
 	if (rc == -ENOMSG) {
+		c->form = form;
 		rc = content_of_tdb_file(c, path, why, why_size);
 		content_sort(c);
 	}
 	if (rc != 0 && rc != -EBADMSG)
 		(void)snprintf(why, why_size, "%s", content_strerror(rc));
 	return rc;
+}
+
+int content_of_file(struct content *c, const char *path, char *why, size_t why_size)
+{
+	return content_of_file_as(c, CONTENT_WITH_HEADERS, path, why, why_size);
 }

@@ -26,17 +26,21 @@ struct content_record {
 	struct slice key, value; /* value: without the header; never empty */
 };
 
+/* Whether the records of a TDB file have CTDB's headers. A Samba without clustering writes plain ones. */
+enum content_form { CONTENT_WITH_HEADERS, CONTENT_PLAIN, CONTENT_EITHER };
+
 struct content {
 	char database[CONTENT_NAME_SIZE]; /* "": not known */
 	uint64_t seqnum;		  /* 0: it has none */
 	struct content_record
 	    *record; /* by key; without that of the sequence number and CONTENT_PARTIAL */
 	size_t n, size;
-	size_t empty_n;	       /* deleted records whose headers remain; they are not among the n */
-	uint64_t newest_rsn;   /* of a file: the highest in its records' headers */
-	bool is_partial;       /* it has the record CONTENT_PARTIAL */
-	uint32_t partial_hash; /* jenkins_hash() of its value */
-	uint32_t flags;	       /* of a file: the CTDB_DB_* flags that it shows */
+	size_t empty_n;		/* deleted records whose headers remain; they are not among the n */
+	uint64_t newest_rsn;	/* of a file: the highest in its records' headers */
+	bool is_partial;	/* it has the record CONTENT_PARTIAL */
+	uint32_t partial_hash;	/* jenkins_hash() of its value */
+	uint32_t flags;		/* of a file: the CTDB_DB_* flags that it shows */
+	enum content_form form; /* of a file */
 	/* Of a live database that is merged into: the next one that has ids of the same sort, or NULL. Borrowed. */
 	const struct content *related;
 };
@@ -45,6 +49,9 @@ struct content {
  * result. Returns 0, or -errno with a sentence in `why`, without full stop. A TDB file is not changed, and is read as
  * it is at one moment. */
 int content_of_file(struct content *c, const char *path, char *why, size_t why_size);
+/* The same for a file of that form. CONTENT_EITHER recognises plain id mappings and share permissions. */
+int content_of_file_as(struct content *c, enum content_form form, const char *path, char *why,
+		       size_t why_size);
 /* What the headers in a TDB file say: its CTDB_DB_* flags, and the space that its records take. That is 0 if the file
  * is damaged, or not longer than harmless_bytes. 0, or -EBADMSG: it is no TDB file. */
 int content_outline_tdb(int fd, uint64_t harmless_bytes, uint32_t *flags, uint64_t *bytes);

@@ -174,9 +174,9 @@ int db_source_read(struct tool *t, const struct db_args *a, struct db_source *s)
 	if (s->is_read)
 		return 0;
 	progress_show(t, "reading", database != NULL ? database : s->file, 0, 0);
-	if ((s->member != NULL
-		 ? member_read(s, why, sizeof(why))
-		 : content_of_file(&s->content, s->input.path, why, sizeof(why))) != 0)
+	if ((s->member != NULL ? member_read(s, why, sizeof(why))
+			       : content_of_file_as(&s->content, CONTENT_EITHER, s->input.path, why,
+						    sizeof(why))) != 0)
 		return tool_fail(t, TOOL_EXIT_FAILED, "cannot read %s: %s", s->path, why);
 	s->kind = kind_of(&s->content);
 	s->is_name_guessed = database == NULL && s->content.database[0] == '\0';
