@@ -144,6 +144,16 @@ static bool is_member(const struct domain_dns *d, const char *security)
 	return is_so;
 }
 
+/* Without clustering, net would use this node's own machine account and registry, and the name would be its own */
+static bool is_clustered(const struct domain_dns *d)
+{
+	char *value = setting_read(d, "clustering");
+	const bool is_so = value != NULL && strcasecmp(value, "yes") == 0;
+
+	free(value);
+	return is_so;
+}
+
 /* Sets d->host, or else d->state */
 static void host_find(struct domain_dns *d)
 {
@@ -156,7 +166,8 @@ static void host_find(struct domain_dns *d)
 	security = setting_read(d, "security");
 	if (security != NULL && !is_member(d, security))
 		d->state = DOMAIN_DNS_NO_MEMBER;
-	else if (security != NULL && (realm = setting_read(d, "realm")) != NULL &&
+	else if (security != NULL && is_clustered(d) &&
+		 (realm = setting_read(d, "realm")) != NULL &&
 		 (name = setting_read(d, "netbios name")) != NULL) {
 		dns_hostname = setting_read(d, "dns hostname"); /* unknown before Samba 4.21 */
 		host_set(d, dns_hostname, name, realm);
@@ -326,8 +337,8 @@ static char *sentence_text(const struct domain_dns *d, bool was_tried)
 		    "%sUpdate DNS, so that the server's name has exactly the service addresses.",
 		    d->state == DOMAIN_DNS_NO_MEMBER
 			? ""
-			: "Samba's configuration cannot be read on this node, or its 'dns "
-			  "hostname' has no domain. ");
+			: "Samba's configuration cannot be read on this node, lacks 'clustering = "
+			  "yes', or its 'dns hostname' has no domain. ");
 	if (d->state == DOMAIN_DNS_UNKNOWN)
 		return text_format("No name server of %s has answered. To replace all records of "
 				   "%s by the service addresses, run: %s",
