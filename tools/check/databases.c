@@ -14,7 +14,9 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 #include "lib/status/field.h"
+#include "tools/smb_conf/load.h"
 
 /* A younger smbd may not have attached everything yet, even if the CIB shows no start */
 #define STARTED_MS 5000U
@@ -120,6 +122,35 @@ void check_databases(const struct smb_conf *conf, uint32_t nodeid, struct cib_fi
 		else
 			cib_findings_add(f, db->rule, nodeid, "ctdb:%s = no, so %s", db->name,
 					 db->effect);
+	}
+}
+
+/* Samba opens the registry at the line that includes it, with the settings that it has read until then. For 'config
+ * backend' it first forgets them all (lp_load_ex() in source3/param/loadparm.c). */
+void check_registry_order(const struct smb_conf *conf, const char *log, uint32_t nodeid,
+			  struct cib_findings *f)
+{
+	struct samba_line line = { .rest = log };
+	bool is_clustered_yet = false;
+
+	if (!smb_conf_bool(conf, 0, "clustering", false) ||
+	    !smb_conf_bool(conf, 0, "ctdb:registry.tdb", true))
+		return;
+	while (samba_line_next(&line, NULL)) {
+		is_clustered_yet |= smb_name_equal(line.name, "clustering");
+		if (strcasecmp(line.value, "registry") != 0 ||
+		    !(smb_name_equal(line.name, "config backend") ||
+		      (smb_name_equal(line.name, "include") && !is_clustered_yet)))
+			continue;
+		cib_findings_add(f, CIB_RULE_LOCAL_DATABASE, nodeid,
+				 "'%.40s = registry' takes effect before 'clustering = yes', so "
+				 "shares and settings may differ between nodes",
+				 line.name);
+		cib_findings_cure(
+		    f, "save what net conf list prints; replace that line of smb.conf "
+		       "by 'clustering = yes' and then 'include = registry'; add what the "
+		       "cluster's registry lacks, and restart smbd");
+		return;
 	}
 }
 

@@ -67,6 +67,9 @@ void check_takeover(const struct smb_conf *conf, const char *log, bool is_backgr
 
 /* databases.c: the databases that smb.conf keeps out of the cluster */
 void check_databases(const struct smb_conf *conf, uint32_t nodeid, struct cib_findings *f);
+/* The same for a registry that is read before clustering is on. log: testparm's */
+void check_registry_order(const struct smb_conf *conf, const char *log, uint32_t nodeid,
+			  struct cib_findings *f);
 /* Checks that the running smbd keeps the same databases out; status: of this node's daemon, or NULL */
 void check_databases_in_force(const struct cib *cib, const struct smb_conf *conf,
 			      struct json_object *status, uint32_t nodeid, struct cib_findings *f);
