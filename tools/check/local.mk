@@ -29,6 +29,7 @@ libcheck_a_SOURCES = \
 	tools/check/fix_layout.c tools/check/fix_layout.h \
 	tools/check/handles.c \
 	tools/check/keeping.c tools/check/keeping.h \
+	tools/check/left_behind.c \
 	tools/check/lock_exposure.c \
 	tools/check/lro.c \
 	tools/check/multichannel.c \
@@ -57,7 +58,7 @@ libcheck_a_SOURCES = \
 pkglibexec_PROGRAMS += cotdb-check
 cotdb_check_SOURCES = tools/check/main.c
 cotdb_check_LDADD = libcheck.a libsamba-effect.a libcommand.a liblayout.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a \
-	libcotdb-cib.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) \
+	libcotdb-cib.a libfiles.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) \
 	$(VOTEQUORUM_LIBS) $(libcotdb_cib_libs)
 
 # one of its rules alone, for the log of smbd's agent: which addresses smbd does not serve

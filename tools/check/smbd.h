@@ -12,6 +12,8 @@ struct json_object;
 /* The setting that is "no" for local opens */
 #define CLUSTERED_OPENS "ctdb:smbXsrv_open_global.tdb"
 #define MULTICHANNEL	"server multi channel support"
+/* The setting with which the admin ends a finding about the old server */
+#define REVIEWED "cotdb:reviewed"
 
 #define CHECK_SAMBA_MS 10000U /* testparm waits for the daemon if it reads the registry */
 
@@ -64,6 +66,11 @@ void check_nfs(const struct cib *cib, const struct smb_conf *conf, const char *m
  * timeout_ms: for each run of testparm. */
 void check_takeover(const struct smb_conf *conf, const char *log, bool is_background,
 		    unsigned int timeout_ms, uint32_t nodeid, struct cib_findings *f);
+
+/* left_behind.c: the node's files from before clustering whose id mappings or share permissions the cluster lacks or
+ * contradicts. path: that of conf. timeout_ms: for each file, and each run of testparm. */
+void check_left_behind(const struct smb_conf *conf, const char *path, const char *socket,
+		       unsigned int timeout_ms, uint32_t nodeid, struct cib_findings *f);
 
 /* databases.c: the databases that smb.conf keeps out of the cluster */
 void check_databases(const struct smb_conf *conf, uint32_t nodeid, struct cib_findings *f);

@@ -17,7 +17,6 @@
 #include "tools/common/text_list.h"
 #include "tools/smb_conf/obstacles.h"
 
-#define REVIEWED  "cotdb:reviewed"
 #define OTHER_WAY "restrict access in another way, if that is still needed"
 
 struct review {

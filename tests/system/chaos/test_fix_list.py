@@ -30,6 +30,7 @@ ELSEWHERE = {
     "samba/test_kept_firewall.py": ("check/firewall-saved", "check/firewall-unchecked", "sed -i", "nft --check"),
     "samba/test_kept_setup.py": ("check/cannot-keep", "verify/not-kept", "verify/keeping-untested",
                                  "verify/transfer-failed"),
+    "samba/test_left_behind.py": ("check/database-left-behind",),
     "samba/test_mount_list.py": ("umount --lazy",),
     "samba/test_rename.py": ("health/sid-changed", "net setlocalsid"),
     "samba/test_rolling_restart.py": ("health/share-limited", "verify/share-limited"),
