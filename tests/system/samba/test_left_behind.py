@@ -210,12 +210,13 @@ def test_taken_over_by_0_6(cluster, monkeypatch):
 def test_share_permissions(cluster):
     c = start(cluster)
     restricted, other = smbd.SHARES[:2]
+    write(c, "".join(f"[{share}]\npath = /\n" for share in (restricted, other, "gone")), "/run/old.conf")
     for share, entry in (restricted, "S-1-1-0:ALLOWED/0/FULL"), ("gone", "S-1-1-0:ALLOWED/0/READ"):
-        c.sh(1, old(f"sharesec --force {share} --replace {entry}"))
+        c.sh(1, old(f"sharesec {share} --replace {entry}"))
     assert not findings(c), "one is the default, and the cluster does not have the other share"
 
     for share in restricted.upper(), other:
-        c.sh(1, old(f"sharesec --force {share} --replace S-1-5-32-544:ALLOWED/0/FULL"))
+        c.sh(1, old(f"sharesec {share} --replace S-1-5-32-544:ALLOWED/0/FULL"))
     c.sh(1, f"sharesec {other} --replace S-1-5-11:ALLOWED/0/READ")
     found = findings(c)[SHARES]
     assert counts(found) == (1, 1) and f"[{other}]" in found["text"]
@@ -226,8 +227,8 @@ def test_share_permissions(cluster):
 
     found = findings(c)[SHARES]
     assert counts(found) == (0, 1) and other in fix(c, found)
-    before, now = (c.sh(1, line.replace("projects", other)) for line in typed("sharesec"))
-    assert ";BA)" in before and ";AU)" in now
+    _, before, now = (c.sh(1, line.replace("projects", other)) for line in typed("single.conf"))
+    assert "S-1-5-32-544:ALLOWED" in before and "S-1-5-11:ALLOWED" in now
 
 
 def test_leftovers(cluster):
