@@ -141,13 +141,35 @@ void account_scope_add_config(json *scope, const struct smb_conf *conf)
 		add_bool(scope, "has_domain", true);
 }
 
+/* Joins lines in place, as Samba does (fgets_slash() in its lib/util). It drops carriage returns, and the spaces at both ends
+ * of a line. A backslash that then ends the line continues it, even in a comment or in the middle of a name. */
+static void lines_join(char *text)
+{
+	char *to = text;
+	bool is_at_start = true;
+
+	for (const char *from = text; *from != '\0'; from++) {
+		if (*from == '\r' || (*from == ' ' && is_at_start))
+			continue;
+		is_at_start = *from == '\n';
+		while (is_at_start && to > text && to[-1] == ' ')
+			to--;
+		if (is_at_start && to > text && to[-1] == '\\')
+			to--;
+		else
+			*to++ = *from;
+	}
+	*to = '\0';
+}
+
 /* A line is "UNIX-USER = NAME...", where a name may be a group's (map_username(), user_in_list()) */
 void account_scope_add_map(json *scope, char *map)
 {
 	char word[NAME_SIZE], *rest = NULL;
 
-	for (char *line = strtok_r(map, "\r\n", &rest); line != NULL;
-	     line = strtok_r(NULL, "\r\n", &rest)) {
+	lines_join(map);
+	for (char *line = strtok_r(map, "\n", &rest); line != NULL;
+	     line = strtok_r(NULL, "\n", &rest)) {
 		const char *list = strchr(line, '=');
 
 		if (list == NULL || strchr("#;", line[strspn(line, " \t")]) != NULL)

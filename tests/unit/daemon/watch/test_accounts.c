@@ -119,6 +119,16 @@ static void test_scope(void **state)
 	assert_string_equal(set_text("forced"), "files;nobody;");
 }
 
+static void test_continued_lines_of_a_map(void **state)
+{
+	char map[] =
+	    "boss = @managers \\ \r\n  @depu\\\n  ties\n# off \\\nroot = @comment\nbert = @last";
+
+	(void)state;
+	account_scope_add_map(scope, map);
+	assert_string_equal(set_text("groups"), "guests;managers;deputies;last;");
+}
+
 /* ---- differences ---- */
 
 static void difference_print(const struct account_difference *d, void *out)
@@ -397,6 +407,7 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_scope, begin, end),
 		cmocka_unit_test_setup_teardown(test_differences, begin, end),
 		cmocka_unit_test_setup_teardown(test_a_group_that_is_not_looked_up, begin, end),
+		cmocka_unit_test_setup_teardown(test_continued_lines_of_a_map, begin, end),
 		cmocka_unit_test_setup_teardown(test_many, begin, end),
 		cmocka_unit_test_setup_teardown(test_damaged_facts, begin, end),
 		cmocka_unit_test_setup_teardown(test_the_changed_node_is_wrong, begin, end),
