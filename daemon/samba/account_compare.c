@@ -129,6 +129,11 @@ void account_tables_compare(json *ours, json *theirs, json *scope,
 			group_compare(&c, member_name(m));
 }
 
+bool account_difference_is_of_uid(const struct account_difference *d)
+{
+	return d->kind == ACCOUNT_USER_IDS && fields_differ(d->ours, d->theirs, "uid");
+}
+
 char *account_difference_text(const struct account_difference *d, const char *our_node,
 			      const char *their_node)
 {

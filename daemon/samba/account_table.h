@@ -66,6 +66,7 @@ bool account_group_is_in(json *scope, const char *name, json *group);
 void account_tables_compare(json *ours, json *theirs, json *scope,
 			    void (*found)(const struct account_difference *d, void *arg),
 			    void *arg);
+bool account_difference_is_of_uid(const struct account_difference *d);
 /* As part of a sentence, "bob has uid 1002 on B, but 1001 on A"; the caller's to free() */
 char *account_difference_text(const struct account_difference *d, const char *our_node,
 			      const char *their_node);

@@ -21,6 +21,7 @@ struct differences {
 	const struct node *first, *n;
 	struct names texts[2]; /* by whether they change access */
 	bool is_first_lacking[2], is_n_concerned[2], makes_guest;
+	struct names uids; /* the texts of those in a uid */
 };
 
 static void difference_add(const struct account_difference *d, void *arg)
@@ -33,6 +34,8 @@ static void difference_add(const struct account_difference *d, void *arg)
 	all->is_first_lacking[d->changes_access] |= is_of_first;
 	all->is_n_concerned[d->changes_access] |= !is_of_first;
 	all->makes_guest |= d->changes_access && d->kind == ACCOUNT_USER_MISSING;
+	if (account_difference_is_of_uid(d))
+		names_add(&all->uids, text);
 	free(text);
 }
 
@@ -55,6 +58,18 @@ static void differences_report(struct judge *j, const struct differences *all, b
 	if (all->is_first_lacking[changes_access])
 		problem_add(j, which, one);
 	free(detail);
+}
+
+/* Alerts that were written for release 0.5 know a differing uid only by this name */
+static void uids_report(struct judge *j, const struct differences *all)
+{
+	const struct instance one = { .node = all->n->name,
+				      .users = all->uids.text,
+				      .advice = "give these users the same uid on all nodes" };
+
+	if (all->uids.n > 0)
+		problem_addf(j, PROBLEM_SETTINGS_DIFFER, one, "uids differ from those on %s",
+			     all->first->name);
 }
 
 static bool has_table(const struct node *n)
@@ -99,6 +114,7 @@ static bool tables_compare(struct judge *j, const struct node *first, const stru
 	account_tables_compare(ours, theirs, scope, difference_add, &all);
 	differences_report(j, &all, true);
 	differences_report(j, &all, false);
+	uids_report(j, &all);
 	if (field_number(ours, "omitted", 0) + field_number(theirs, "omitted", 0) > 0 ||
 	    field_bool(scope, "is_partial", false))
 		not_tested_addf(
