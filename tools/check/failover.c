@@ -60,21 +60,25 @@ static bool obstacles_narrow(struct simulation *s, const struct loss *l, const s
 /*
  * Leaves the cause lifted, and returns its classes; 0: none was found. Unintended obstacles are suspected first, and
  * the admin's own constraints last. Those are never lifted together with attributes: a rule may need one to be set.
+ * For the same reason, cotdb's own attribute is first lifted without the others, such as the one that smbd's agent sets.
  */
 static unsigned int cause_find(struct simulation *s, const struct loss *l)
 {
 	static const unsigned int attempts[] = {
 		OBSTACLE_LEFTOVER,
 		OBSTACLE_LEFTOVER | OBSTACLE_MISSING,
-		OBSTACLE_LEFTOVER | OBSTACLE_ATTRIBUTE,
+		OBSTACLE_LEFTOVER | OBSTACLE_BARRED,
+		OBSTACLE_LEFTOVER | OBSTACLE_BARRED | OBSTACLE_ATTRIBUTE,
 		OBSTACLE_KNOWN,
 		OBSTACLE_KNOWN | OBSTACLE_LEFTOVER,
-		OBSTACLE_KNOWN | OBSTACLE_LEFTOVER | OBSTACLE_ATTRIBUTE,
+		OBSTACLE_KNOWN | OBSTACLE_LEFTOVER | OBSTACLE_BARRED,
+		OBSTACLE_KNOWN | OBSTACLE_LEFTOVER | OBSTACLE_BARRED | OBSTACLE_ATTRIBUTE,
 		OBSTACLE_LEFTOVER | OBSTACLE_CONSTRAINT,
 		OBSTACLE_KNOWN | OBSTACLE_LEFTOVER | OBSTACLE_CONSTRAINT,
 	};
 	size_t *lifted = calloc(s->n_obstacles + 1, sizeof(*lifted));
-	unsigned int tried = 1, cause = 0; /* tried: a bit for each set of classes */
+	uint64_t tried = 1; /* a bit for each set of classes */
+	unsigned int cause = 0;
 	bool is_found = false;
 
 	for (size_t k = 0;
@@ -89,8 +93,8 @@ static unsigned int cause_find(struct simulation *s, const struct loss *l)
 				lifted[n++] = i;
 			}
 		}
-		is_found = (tried & 1U << classes) == 0 && is_fixed(s, l);
-		tried |= 1U << classes;
+		is_found = (tried & UINT64_C(1) << classes) == 0 && is_fixed(s, l);
+		tried |= UINT64_C(1) << classes;
 		if (is_found)
 			(void)obstacles_narrow(s, l, lifted, n, true);
 	}

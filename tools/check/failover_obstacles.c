@@ -102,10 +102,15 @@ static void attribute_scan(struct simulation *s, xmlNode *pair, const char *node
 
 	if (value == NULL || !model_is_for_rules(name))
 		return;
-	o.what = text_format("%s has the attribute %s=%s", node, name, value);
-	o.advice = has_prefix(name, LINK_ATTRIBUTE)
-		       ? text_format("see what cotdb health says about %s", node)
-		       : text_format("find out why %s is set on %s", name, node);
+	if (has_prefix(name, LINK_ATTRIBUTE)) {
+		o.class = OBSTACLE_BARRED;
+		o.what = text_format("%s cannot serve %s, or has no link for it", node,
+				     name + strlen(LINK_ATTRIBUTE));
+		o.advice = text_format("see what cotdb health says about %s", node);
+	} else {
+		o.what = text_format("%s has the attribute %s=%s", node, name, value);
+		o.advice = text_format("find out why %s is set on %s", name, node);
+	}
 	obstacle_add(s, pair, o);
 }
 

@@ -21,6 +21,7 @@ enum obstacle_class {
 	OBSTACLE_KNOWN =
 	    8, /* a node that is out of service, or maintenance: health shows it anyway */
 	OBSTACLE_MISSING = 16, /* a colocation is missing */
+	OBSTACLE_BARRED = 32,  /* the attribute by which cotdb keeps an address off a node */
 };
 
 /* Something that may keep an address from a node */
