@@ -24,6 +24,18 @@ static bool fields_differ(json *a, json *b, const char *name)
 	       strcmp(field_text(a, name, ""), field_text(b, name, "")) != 0;
 }
 
+enum account_origin account_origin_of(json *account)
+{
+	if (field(account, "is_looked_up") == NULL)
+		return ORIGIN_UNKNOWN;
+	return field_bool(account, "is_looked_up", false) ? ORIGIN_DIRECTORY : ORIGIN_FILES;
+}
+
+static bool is_from_directory(const struct account_difference *d)
+{
+	return origins_are_directory(account_origin_of(d->ours), account_origin_of(d->theirs));
+}
+
 static void difference_report(const struct comparison *c, struct account_difference d,
 			      enum account_difference_kind kind)
 {
@@ -33,6 +45,9 @@ static void difference_report(const struct comparison *c, struct account_differe
 			       : kind != ACCOUNT_GROUP_MISSING;
 	if (kind != ACCOUNT_MEMBER)
 		d.is_ours_lacking = d.ours == NULL;
+	d.may_be_cached = is_from_directory(&d) &&
+			  (kind == ACCOUNT_MEMBER ||
+			   (kind == ACCOUNT_USER_IDS && !account_difference_is_of_uid(&d)));
 	c->found(&d, c->arg);
 }
 
@@ -63,10 +78,18 @@ static bool lacks_member(json *table, json *group, json *other_table, const char
 	       field_number(user, "gid", UINT64_MAX) != field_number(group, "gid", 0);
 }
 
+/* With Active Directory, sssd lists as members of a primary group, such as Domain Users, the users that happen to be in
+ * this node's cache (its sdap_dn_by_primary_gid()). They look like other members. So in a group from a directory service,
+ * only the table's users count, whom all nodes look up. The others are still published, since release 0.6 compares them. */
 static void members_compare(const struct comparison *c, struct account_difference d)
 {
+	const bool counts_all = !is_from_directory(&d);
+
 	FOR_EACH_MEMBER (m, field(d.is_ours_lacking ? d.theirs : d.ours, "members")) {
 		d.member = member_name(m);
+		if (!counts_all &&
+		    !json_object_object_get_ex(field(c->ours, "users"), d.member, NULL))
+			continue;
 		if (d.is_ours_lacking ? lacks_member(c->ours, d.ours, c->theirs, d.member)
 				      : lacks_member(c->theirs, d.theirs, c->ours, d.member))
 			difference_report(c, d, ACCOUNT_MEMBER);
@@ -127,6 +150,25 @@ void account_tables_compare(json *ours, json *theirs, json *scope,
 	FOR_EACH_MEMBER (m, field(theirs, "groups"))
 		if (!json_object_object_get_ex(field(ours, "groups"), member_name(m), NULL))
 			group_compare(&c, member_name(m));
+}
+
+struct account_label account_label(bool is_group, const char *name)
+{
+	struct account_label label;
+
+	(void)snprintf(label.text, sizeof(label.text), "%s %s", is_group ? "group" : "user", name);
+	return label;
+}
+
+struct account_label account_difference_label(const struct account_difference *d)
+{
+	return account_label(d->kind >= ACCOUNT_GROUP_MISSING, d->name);
+}
+
+bool account_difference_has_directory(const struct account_difference *d)
+{
+	return account_origin_of(d->ours) == ORIGIN_DIRECTORY ||
+	       account_origin_of(d->theirs) == ORIGIN_DIRECTORY;
 }
 
 bool account_difference_is_of_uid(const struct account_difference *d)

@@ -104,6 +104,7 @@ static void users_parse(struct reading *r, FILE *in)
 			add_number(user, "gid", p->pw_gid);
 			add_text(user, "home", p->pw_dir);
 			add_text(user, "name", p->pw_name);
+			add_bool(user, "is_looked_up", r->is_lookup);
 		}
 		free(key);
 	}
@@ -264,7 +265,8 @@ json *account_table_read(const struct account_source *source, json *scope)
 
 /* ---- the facts ---- */
 
-/* "GID", or "GID:HOME:NAME" unless these follow from the key; the caller's to free() */
+/* "GID", or "GID:HOME:NAME" unless these follow from the key. It begins with a "+" unless the user is from /etc/passwd;
+ * release 0.6 reads that as the number's sign. The caller's to free(). */
 static char *user_pack(const char *key, json *user)
 {
 	const char *home = field_text(user, "home", ""), *name = field_text(user, "name", "");
@@ -272,7 +274,8 @@ static char *user_pack(const char *key, json *user)
 	size_t len;
 	FILE *out = text_open(&text, &len);
 
-	fputs(field_text(user, "gid", ""), out);
+	fprintf(out, "%s%s", field_bool(user, "is_looked_up", false) ? "+" : "",
+		field_text(user, "gid", ""));
 	if (user != NULL && (strcmp(name, key) != 0 || strncmp(home, HOMES, strlen(HOMES)) != 0 ||
 			     strcmp(home + strlen(HOMES), key) != 0))
 		fprintf(out, ":%s:%s", home, strcmp(name, key) != 0 ? name : "");
@@ -287,6 +290,7 @@ static size_t users_pack(json *table, json *facts)
 	size_t bytes = 0, omitted = 0;
 
 	json_object_object_add(facts, "users", uids);
+	add_bool(facts, "has_user_origins", true);
 	FOR_EACH_MEMBER (m, field(table, "users")) {
 		json *uid = field(lh_entry_v(m), "uid");
 		char *text = user_pack(member_name(m), lh_entry_v(m));
@@ -361,7 +365,7 @@ void account_table_pack(json *table, json *scope, json *facts)
 }
 
 /* details may be NULL */
-static json *user_unpack(const char *key, json *uid, const char *details)
+static json *user_unpack(const char *key, json *uid, const char *details, bool has_origin)
 {
 	json *user = json_object_new_object();
 	char *rest, *home, *name;
@@ -370,6 +374,8 @@ static json *user_unpack(const char *key, json *uid, const char *details)
 	add_text(user, "name", key);
 	if (details == NULL)
 		return user;
+	if (has_origin)
+		add_bool(user, "is_looked_up", details[0] == '+');
 	add_number(user, "gid", strtoul(details, &rest, 10));
 	if ((*rest == ':' ? asprintf(&home, "%s", rest + 1) : asprintf(&home, HOMES "%s", key)) < 0)
 		abort();
@@ -403,6 +409,7 @@ static json *group_unpack(const char *text)
 
 json *account_table_unpack(json *facts)
 {
+	const bool has_origins = field_bool(facts, "has_user_origins", false);
 	json *users, *groups;
 	size_t i = 0;
 
@@ -413,10 +420,11 @@ json *account_table_unpack(json *facts)
 	FOR_EACH_MEMBER (m, field(facts, "users")) {
 		const char *details = json_object_get_string(field_at(facts, "user_details", i++));
 
-		json_object_object_add(users, member_name(m),
-				       lh_entry_v(m) != NULL
-					   ? user_unpack(member_name(m), lh_entry_v(m), details)
-					   : NULL);
+		json_object_object_add(
+		    users, member_name(m),
+		    lh_entry_v(m) != NULL
+			? user_unpack(member_name(m), lh_entry_v(m), details, has_origins)
+			: NULL);
 	}
 	FOR_EACH_MEMBER (m, field(facts, "groups"))
 		json_object_object_add(groups, member_name(m),

@@ -4,7 +4,8 @@
  *
  * A table is a JSON object. A null in place of an account means that the node lacks it.
  *
- *   "users"   { KEY: { "uid", "gid", "home", "name" } }     a node of release 0.5 or older tells only the uid
+ *   "users"   { KEY: { "uid", "gid", "home", "name", "is_looked_up" } }
+ *             Release 0.6 does not report "is_looked_up" of a user, and earlier ones report only the uid.
  *   "groups"  { NAME: { "gid", "is_looked_up", "members": { KEY: null } } }  without "members" if there are too many
  *   "has_all_groups"  a group that is not in the table is not in /etc/group either
  *   "omitted"         how many users and lists of members are not in it
@@ -39,6 +40,29 @@ json *account_table_unpack(json *facts);
 
 /* ---- account_compare.c ---- */
 
+enum account_origin {
+	ORIGIN_UNKNOWN,	  /* the node lacks the account, or its release does not say */
+	ORIGIN_FILES,	  /* /etc/passwd or /etc/group */
+	ORIGIN_DIRECTORY, /* any other name service, such as sssd */
+};
+
+/* Of a table's entry, which may be NULL */
+enum account_origin account_origin_of(json *account);
+
+/* Whether two nodes have an account from a directory service, as far as is known */
+static inline bool origins_are_directory(enum account_origin a, enum account_origin b)
+{
+	return (a == ORIGIN_DIRECTORY || b == ORIGIN_DIRECTORY) && a != ORIGIN_FILES &&
+	       b != ORIGIN_FILES;
+}
+
+struct account_label {
+	char text[300];
+};
+
+/* "user bob" or "group staff", as in the facts and in the file "accounts" */
+struct account_label account_label(bool is_group, const char *name);
+
 enum account_difference_kind {
 	ACCOUNT_USER_MISSING,
 	ACCOUNT_USER_IDS,
@@ -52,9 +76,11 @@ enum account_difference_kind {
 /* All is lent by the tables */
 struct account_difference {
 	enum account_difference_kind kind;
-	const char *name;     /* the key of the user or group */
-	json *ours, *theirs;  /* its entries; NULL: that node lacks it */
-	const char *member;   /* whom only one node has in the group */
+	const char *name;    /* the key of the user or group */
+	json *ours, *theirs; /* its entries; NULL: that node lacks it */
+	const char *member;  /* whom only one node has in the group */
+	/* It is in a membership or a primary group from a directory service, which each node caches for its own time */
+	bool may_be_cached;
 	bool is_ours_lacking; /* it is our node that lacks the account or the member */
 	bool
 	    changes_access; /* a user may do different things on the two nodes, and not merely fail to log in */
@@ -66,6 +92,9 @@ bool account_group_is_in(json *scope, const char *name, json *group);
 void account_tables_compare(json *ours, json *theirs, json *scope,
 			    void (*found)(const struct account_difference *d, void *arg),
 			    void *arg);
+struct account_label account_difference_label(const struct account_difference *d);
+/* Whether either node has the account from a directory service, so that usermod and its kin do not mend it */
+bool account_difference_has_directory(const struct account_difference *d);
 bool account_difference_is_of_uid(const struct account_difference *d);
 /* As part of a sentence, "bob has uid 1002 on B, but 1001 on A"; the caller's to free() */
 char *account_difference_text(const struct account_difference *d, const char *our_node,

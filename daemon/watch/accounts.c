@@ -18,7 +18,8 @@
 #include "lib/protocol.h"
 
 #define LOOKUPS_MAX 200U
-/* While the comparison with the other nodes is open, it is repeated after this time, or this multiple of its CPU time */
+/* While the comparison with the other nodes is open, or a cache lags, it is repeated after this time, or this multiple
+ * of its CPU time */
 #define AGAIN_MS    4000U
 #define AGAIN_TIMES 200U
 /* A node that has just become wrong does not wait for that multiple: the others may follow before its addresses move */
@@ -132,6 +133,7 @@ static int accounts_print(void *arg)
 	if (table != NULL) {
 		account_table_pack(table, scope, to);
 		json_object_object_add(to, "agreement", agreement_judge(w, table, scope, &peers));
+		cache_lag_judge(w, table, scope, &peers, to);
 		code = fputs(json_object_to_json_string(to), stdout) < 0;
 	}
 	json_object_put(peers.facts);
@@ -146,19 +148,31 @@ static bool have_changed(json *before, json *now, const char *name)
 	return !json_object_equal(field(before, name), field(now, name));
 }
 
+/* A directory service announces no change, so only the next comparison finds one */
+static void accounts_schedule(struct watch *w, uint64_t cpu_ms)
+{
+	uint64_t pause_ms = cache_lag_pause_ms(w);
+
+	if (field_bool(w->accounts_json, "agreement.is_open", false))
+		pause_ms = w->now_ms - w->agreement_ms > FRESH_MS ? AGAIN_TIMES * cpu_ms : 0;
+	else if (first_member(w->cache_clocks) != NULL && AGAIN_TIMES * cpu_ms < pause_ms)
+		pause_ms = AGAIN_TIMES * cpu_ms;
+	if (pause_ms < AGAIN_MS)
+		pause_ms = AGAIN_MS;
+	if (w->now_ms + pause_ms < w->accounts.due_ms)
+		w->accounts.due_ms = w->now_ms + pause_ms;
+}
+
 static void accounts_take(struct watch *w)
 {
-	const uint64_t pause_ms = AGAIN_TIMES * w->accounts.job.cpu_ms;
+	const uint64_t cpu_ms = w->accounts.job.cpu_ms;
 	json *before = json_object_get(w->accounts_json);
 
 	task_take_json(w, &w->accounts, &w->accounts_json, PART_ACCOUNTS);
+	cache_lag_take(w);
 	if (have_changed(before, w->accounts_json, "agreement.result"))
 		w->agreement_ms = w->now_ms;
-	if (field_bool(w->accounts_json, "agreement.is_open", false))
-		w->accounts.due_ms =
-		    w->now_ms + (pause_ms > AGAIN_MS && w->now_ms - w->agreement_ms > FRESH_MS
-				     ? pause_ms
-				     : AGAIN_MS);
+	accounts_schedule(w, cpu_ms);
 	if (have_changed(before, w->accounts_json, "users") ||
 	    have_changed(before, w->accounts_json, "user_details") ||
 	    have_changed(before, w->accounts_json, "groups"))

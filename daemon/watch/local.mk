@@ -7,9 +7,12 @@ cotdb_watch_LDADD = libwatch.a libsamba-conf.a libsmbd.a libstatus.a libcotdb-cl
 # Its parts without main(), also for the tests
 noinst_LIBRARIES += libwatch.a
 libwatch_a_SOURCES = \
+	daemon/watch/account_peers.c \
 	daemon/watch/accounts.c \
 	daemon/watch/admission.c daemon/watch/admission.h \
-	daemon/watch/agreement.c \
+	daemon/watch/agreement.c daemon/watch/agreement.h \
+	daemon/watch/agreement_json.c \
+	daemon/watch/cache_lag.c \
 	daemon/watch/changes.c \
 	daemon/watch/clock_probe.c \
 	daemon/watch/config.c \

@@ -6,7 +6,10 @@
  *   config.c    reads Samba's configuration when it has changed
  *   digest.c    digests of the settings that all nodes must share
  *   accounts.c  the server's SID, and the Unix accounts of its users
- *   agreement.c which node is wrong when their accounts differ
+ *   account_peers.c  those of the other nodes
+ *   agreement.h which node is wrong when their accounts differ
+ *   agreement_json.c  ... from the facts and the file "accounts"
+ *   cache_lag.c for how long accounts from a directory service have differed
  *   directories.c  the groups and homes of the shares' directories
  *   changes.c   changes that a running smbd does not follow
  *   findings.c  this node's findings of `cotdb check`
@@ -167,6 +170,7 @@ struct watch {
 
 	struct task accounts, directories, check;
 	json *accounts_json, *directories_json, *findings_json;
+	json *cache_clocks;    /* of cache_lag.c */
 	uint64_t agreement_ms; /* when the result of the test "accounts" last changed */
 	struct changes changes;
 	int check_memory_fd; /* a file in which cotdb-check keeps the scheduler's answer */
@@ -253,6 +257,14 @@ void account_peers_ask(const struct watch *w, struct account_peers *peers);
 /* In a job: the member "agreement" of the facts; the caller's to put */
 json *agreement_judge(const struct watch *w, json *table, json *scope,
 		      const struct account_peers *peers);
+
+/* In a job: adds the members "cache_lag" and "cache_clocks" to its result */
+void cache_lag_judge(const struct watch *w, json *table, json *scope,
+		     const struct account_peers *peers, json *result);
+/* Moves the clocks from w->accounts_json to w->cache_clocks, so that they are not published */
+void cache_lag_take(struct watch *w);
+/* The longest pause between two comparisons that leaves the caches nearly all of their time */
+uint64_t cache_lag_pause_ms(const struct watch *w);
 
 void directories_init(struct watch *w);
 void directories_settle(struct watch *w);

@@ -207,6 +207,7 @@ unit_tests += tests/unit/daemon/watch/test_watch
 unit_tests += tests/unit/daemon/watch/test_file_ids
 unit_tests += tests/unit/daemon/watch/test_admission
 unit_tests += tests/unit/daemon/watch/test_accounts
+unit_tests += tests/unit/daemon/watch/test_agreement
 unit_tests += tests/unit/daemon/watch/test_kerberos
 EXTRA_tests_unit_daemon_watch_test_accounts_DEPENDENCIES = libwatch_world.a
 EXTRA_tests_unit_daemon_watch_test_admission_DEPENDENCIES = libwatch_world.a

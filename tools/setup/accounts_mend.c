@@ -5,6 +5,8 @@
  * groupmod and usermod refuse an id that is taken, as it is when two groups have each other's gid. So an account that is in
  * the way first gets a free id. A system's own group is never moved like that, since its files and services need their gid.
  * Nor is a user that Samba lacks: usermod then names it.
+ *
+ * These commands cannot change an account from a directory service, and a local copy would hide it. So it gets none.
  */
 #include "config.h"
 #include "setup.h"
@@ -22,6 +24,7 @@ struct mending {
 	bool only_users;
 	json *groups, *users; /* our entries that their node is to get, by name */
 	struct texts members; /* commands */
+	bool has_directory;   /* an account from a directory service differs */
 };
 
 static json *entry_of(json *table, const char *kind, const char *name)
@@ -45,13 +48,20 @@ static const char *name_with_id(json *names, json *entry, const char *id)
 	return json_object_get_string(json_object_object_get(names, field_text(entry, id, "")));
 }
 
+static bool is_from_directory(json *entry)
+{
+	return account_origin_of(entry) == ORIGIN_DIRECTORY;
+}
+
 static void difference_note(const struct account_difference *d, void *arg)
 {
 	struct mending *m = arg;
 
 	if (m->only_users && d->kind != ACCOUNT_USER_MISSING)
 		return;
-	if (d->kind == ACCOUNT_MEMBER)
+	if (account_difference_has_directory(d))
+		m->has_directory |= d->ours != NULL || d->kind == ACCOUNT_MEMBER;
+	else if (d->kind == ACCOUNT_MEMBER)
 		texts_add(&m->members, "gpasswd %s %s %s", d->is_ours_lacking ? "-d" : "-a",
 			  shell_word(field_text(entry_of(m->theirs, "users", d->member), "name",
 						d->member))
@@ -70,7 +80,8 @@ static void primary_groups_note(struct mending *m)
 	FOR_EACH_MEMBER (user, m->users) {
 		const char *name = name_with_id(names, lh_entry_v(user), "gid");
 
-		if (name != NULL &&
+		if (name != NULL && !is_from_directory(entry_of(m->ours, "groups", name)) &&
+		    !is_from_directory(entry_of(m->theirs, "groups", name)) &&
 		    field_number(entry_of(m->theirs, "groups", name), "gid", UINT64_MAX) !=
 			field_number(lh_entry_v(user), "gid", 0))
 			json_object_object_add(m->groups, name,
@@ -85,7 +96,8 @@ static void new_members_note(struct mending *m, json *scope)
 	FOR_EACH_MEMBER (group, field(m->ours, "groups")) {
 		json *theirs = entry_of(m->theirs, "groups", member_name(group));
 
-		if (!account_group_is_in(scope, member_name(group), lh_entry_v(group)))
+		if (!account_group_is_in(scope, member_name(group), lh_entry_v(group)) ||
+		    is_from_directory(lh_entry_v(group)) || is_from_directory(theirs))
 			continue;
 		FOR_EACH_MEMBER (member, field(lh_entry_v(group), "members")) {
 			json *user = json_object_object_get(m->users, member_name(member));
@@ -126,7 +138,8 @@ static void way_clear(const struct mending *m, json *wanted, const char *kind, c
 	FOR_EACH_MEMBER (one, wanted) {
 		const char *holder = name_with_id(names, lh_entry_v(one), id);
 
-		if (holder != NULL && strcmp(holder, member_name(one)) != 0)
+		if (holder != NULL && strcmp(holder, member_name(one)) != 0 &&
+		    !is_from_directory(entry_of(m->theirs, kind, holder)))
 			texts_add(commands, "%s %u %s", command, id_find(&last, our_names, names),
 				  shell_word(
 				      field_text(entry_of(m->theirs, kind, holder), "name", holder))
@@ -174,6 +187,25 @@ static char *collision_explain(const struct mending *m, const char *node)
 	return text;
 }
 
+/* The caller's to free() */
+static char *commands_explain(const struct mending *m, const char *node, const char *commands)
+{
+	static const char directory[] =
+	    "see that all nodes get these accounts from the same directory service, and not from "
+	    "/etc/passwd or "
+	    "/etc/group; then empty the cache on each node, with sssd: sss_cache -E";
+
+	if (m->has_directory && commands[0] == '\0')
+		return text_copy(directory);
+	return text_format(
+	    "%s%srun this on %s: %s",
+	    m->has_directory ? "some are from a directory service, so begin with the others; " : "",
+	    strstr(commands, "mod -") != NULL
+		? "local files keep their old ids, so see to those afterwards; "
+		: "",
+	    node, commands);
+}
+
 char *accounts_advice(json *wanted, json *present, const char *node, json *scope, bool only_users)
 {
 	struct mending m = { .ours = wanted,
@@ -206,12 +238,7 @@ char *accounts_advice(json *wanted, json *present, const char *node, json *scope
 		texts_add(&commands, "%s", m.members.text[i]);
 	all = texts_join(&commands, " && ");
 	if ((advice = collision_explain(&m, node)) == NULL)
-		advice =
-		    text_format("%srun this on %s: %s",
-				strstr(all, "mod -") != NULL
-				    ? "local files keep their old ids, so see to those afterwards; "
-				    : "",
-				node, all);
+		advice = commands_explain(&m, node, all);
 	free(all);
 	texts_free(&commands);
 	texts_free(&m.members);

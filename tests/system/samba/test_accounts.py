@@ -95,11 +95,11 @@ def test_without_ssh_and_day_two(cluster):
 
     c.sh(1, "useradd -M -u 2003 -G finance late")
     password_set(c, "late")
-    problem = wait_problems(c, 1, "account-missing")["account-missing"]
+    problem = wait_problems(c, 1, "account-missing", "settings-differ")["account-missing"]
     assert (problem["severity"], problem["nodes"]) == ("warning", [c.name(2)])
     c.sh(1, "net conf setparm global 'map to guest' 'bad user'; net conf setparm office 'guest ok' yes")
     assert smbclient(c, "10.77.0.2", "ls", "office", "late%secret").returncode == 0
-    assert "map to guest" in wait_problems(c, 1, "accounts-differ")["accounts-differ"]["detail"]
+    assert "map to guest" in wait_problems(c, 1, "accounts-differ", "settings-differ")["accounts-differ"]["detail"]
     assert accounts_mend(c, answer(c, 2, "cotdb setup --dry-run")["notes"]) == 1
     wait_problems(c, 1)
 
@@ -153,3 +153,18 @@ def test_a_node_that_is_added_later(cluster):
     c.sh(2, "gpasswd -a intern guests && cotdb wait-serving", 200)
     c.sh(1, "cotdb addresses balance --yes", 200)
     assert set(places(c).values()) == {c.name(1), c.name(2)}
+
+
+def test_a_continued_line_of_the_username_map(cluster):
+    """bob was boss on one node only, and health was OK"""
+    c = cluster(2, "--samba", "--token", "3000")
+    for k in 1, 2:
+        c.sh(k, "useradd -MN -u 3001 boss; useradd -MN -u 3002 bob")
+        c.sh(k, "groupadd -g 3001 managers; groupadd -g 3002 deputies")
+    password_set(c, "boss", "bob")
+    c.sh(1, "install -d -m 700 -o boss /clusterfs/share/boss; gpasswd -a bob deputies")
+    for k in 1, 2:
+        write(c, "boss = @managers \\ \r\n  @depu\\\n  ties\n", "/etc/samba/users", k)
+        c.sh(k, "sed -i '1a username map = /etc/samba/users' /etc/samba/smb.conf")
+    assert "bob is in the group deputies" in wait_problems(c, 1, "accounts-differ")["accounts-differ"]["users"]
+    assert [smbclient(c, f"10.77.0.{k}", "ls boss/*", "share", "bob%secret").returncode for k in (1, 2)] == [0, 1]

@@ -59,7 +59,8 @@ def plain(place):
     place = re.sub(r"^serving\[\]\.findings\b", "findings", re.sub(r"^peers\[\]", "status", place.lstrip(".")))
     place = re.sub(r"^(serving\[\]\.other_connections)\..*", r"\1.*", place)     # an address has dots
     return re.sub(r"^(files|serving\[\]\.(?:settings|users|groups|scope\.(?:groups|gids|forced)|"
-                  r"agreement\.(?:unsettled|settled_groups)|digests\.globals|shares\[\]\.(?:names|paths)))\.[^.]*",
+                  r"agreement\.(?:unsettled|settled_groups)|cache_lag\.overdue|digests\.globals|"
+                  r"shares\[\]\.(?:names|paths)))\.[^.]*",
                   r"\1.*", place)
 
 

@@ -229,6 +229,15 @@ void not_tested_addf(struct judge *j, const char *format, ...)
 	va_end(args);
 }
 
+void note_addf(struct judge *j, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	sentence_add(j, j->notes, text_vformat(format, args));
+	va_end(args);
+}
+
 static void judge_sources(struct judge *j)
 {
 	const char *error = field_text(j->facts, "pacemaker_error", "no answer in time");
@@ -305,7 +314,8 @@ json *health_judge(json *facts)
 			   .own = field(facts, "status"),
 			   .cases = json_object_new_object(),
 			   .unknown = json_object_new_array(),
-			   .not_tested = json_object_new_array() };
+			   .not_tested = json_object_new_array(),
+			   .notes = json_object_new_array() };
 	json *report = json_object_new_object(), *problems = json_object_new_array();
 	const char *refusal = refusal_of(facts);
 	enum health_status status = HEALTH_OK;
@@ -360,6 +370,7 @@ json *health_judge(json *facts)
 	json_object_object_add(report, "problems", problems);
 	json_object_object_add(report, "unknown", j.unknown);
 	json_object_object_add(report, "not_tested", j.not_tested);
+	json_object_object_add(report, "notes", j.notes);
 	add_bool(report, "is_pending", j.is_pending);
 	tables_add(report, &j);
 	json_object_put(j.cases);

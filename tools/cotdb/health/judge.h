@@ -12,10 +12,10 @@ struct judge {
 	json *facts, *own, *inside; /* these and the nodes are the picture's */
 	struct node *nodes;
 	size_t nodes_n;
-	bool awaits_fencing;	       /* that is reported, and not what follows from it */
-	json *problems[PROBLEM_COUNT]; /* a list for each */
-	json *cases;		       /* the same problems, by what tells them apart */
-	json *unknown, *not_tested;    /* sentences */
+	bool awaits_fencing;		    /* that is reported, and not what follows from it */
+	json *problems[PROBLEM_COUNT];	    /* a list for each */
+	json *cases;			    /* the same problems, by what tells them apart */
+	json *unknown, *not_tested, *notes; /* sentences */
 	bool is_pending; /* a node is retesting after a change, or an address is moving */
 };
 
@@ -56,6 +56,9 @@ void unknown_addf(struct judge *j, const char *format, ...) __attribute__((forma
 /* Reports something that no node can ever test. It is named, and does not change the verdict. */
 void not_tested_addf(struct judge *j, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
+/* Reports something that ends by itself, and does not change the verdict. `cotdb report` removes the text, so it may
+ * name users. */
+void note_addf(struct judge *j, const char *format, ...) __attribute__((format(printf, 2, 3)));
 
 #define NAMES_SHOWN 4U
 struct names {

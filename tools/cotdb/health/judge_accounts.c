@@ -3,7 +3,7 @@
  * judge_accounts.c: whether a user is the same person, with the same rights and the same home, on every node.
  *
  * Nodes whose smbd is stopped are compared too, because they may have to take over. The names of users and groups are
- * not for `cotdb report`, so they are only in a problem's "users".
+ * not for `cotdb report`, so they are only in a problem's "users", and in notes.
  */
 #include "config.h"
 #include "judge.h"
@@ -17,59 +17,109 @@
 
 /* ---- Unix accounts ---- */
 
+/* Differences that are reported together, because they have the same effect and the same fix */
+struct bundle {
+	struct names texts;
+	bool is_first_lacking, is_n_concerned, makes_guest;
+};
+
 struct differences {
 	const struct node *first, *n;
-	struct names texts[2]; /* by whether they change access */
-	bool is_first_lacking[2], is_n_concerned[2], makes_guest;
-	struct names uids; /* the texts of those in a uid */
+	struct bundle local[2], directory[2]; /* by whether they change access */
+	struct names lagging; /* the texts of those that caches explain, which are in no bundle */
+	struct names uids;    /* the users who have another uid on one node, or none */
 };
+
+/* Whether the nodes' caches explain the difference. That takes a node which times it, as release 0.6 does not. */
+static bool is_lagging(const struct differences *all, const struct account_difference *d)
+{
+	const struct node *const both[] = { all->first, all->n };
+	bool is_timed = false;
+
+	if (!d->may_be_cached)
+		return false;
+	for (size_t i = 0; i < 2; i++) {
+		json *lag = field(both[i]->serving, "cache_lag");
+
+		if (field_bool(both[i]->serving, "agreement.is_new", true) ||
+		    json_object_object_get_ex(field(lag, "overdue"),
+					      account_difference_label(d).text, NULL))
+			return false;
+		is_timed |= lag != NULL;
+	}
+	return is_timed;
+}
 
 static void difference_add(const struct account_difference *d, void *arg)
 {
 	struct differences *all = arg;
+	struct bundle *by_access =
+	    account_difference_has_directory(d) ? all->directory : all->local;
+	struct bundle *b = &by_access[d->changes_access];
 	char *text = account_difference_text(d, all->first->name, all->n->name);
 	const bool is_of_first = d->is_ours_lacking && d->kind != ACCOUNT_MEMBER;
 
-	names_add(&all->texts[d->changes_access], text);
-	all->is_first_lacking[d->changes_access] |= is_of_first;
-	all->is_n_concerned[d->changes_access] |= !is_of_first;
-	all->makes_guest |= d->changes_access && d->kind == ACCOUNT_USER_MISSING;
-	if (account_difference_is_of_uid(d))
-		names_add(&all->uids, text);
+	if (is_lagging(all, d)) {
+		names_add(&all->lagging, text);
+	} else {
+		names_add(&b->texts, text);
+		b->is_first_lacking |= is_of_first;
+		b->is_n_concerned |= !is_of_first;
+		b->makes_guest |= d->changes_access && d->kind == ACCOUNT_USER_MISSING;
+	}
+	if (account_difference_is_of_uid(d) || d->kind == ACCOUNT_USER_MISSING)
+		names_add(&all->uids, d->name);
 	free(text);
 }
 
-static void differences_report(struct judge *j, const struct differences *all, bool changes_access)
+/* one: its fix, if that is not the usual one */
+static void bundle_report(struct judge *j, const struct differences *all, const struct bundle *b,
+			  enum problem which, struct instance one)
 {
-	const size_t count = all->texts[changes_access].n;
-	const enum problem which =
-	    changes_access ? PROBLEM_ACCOUNTS_DIFFER : PROBLEM_ACCOUNT_MISSING;
-	char *detail = text_format(
-	    "%zu difference%s between %s and %s%s", count, count > 1 ? "s" : "", all->first->name,
-	    all->n->name,
-	    changes_access && all->makes_guest ? "; 'map to guest' lets a missing user in" : "");
-	struct instance one = { .node = all->n->name,
-				.detail = detail,
-				.users = all->texts[changes_access].text };
+	char *detail = text_format("%zu difference%s between %s and %s%s", b->texts.n,
+				   b->texts.n > 1 ? "s" : "", all->first->name, all->n->name,
+				   b->makes_guest ? "; 'map to guest' lets a missing user in" : "");
 
-	if (all->is_n_concerned[changes_access])
+	one.detail = detail;
+	one.users = b->texts.text;
+	one.node = all->n->name;
+	if (b->is_n_concerned)
 		problem_add(j, which, one);
 	one.node = all->first->name;
-	if (all->is_first_lacking[changes_access])
+	if (b->is_first_lacking)
 		problem_add(j, which, one);
 	free(detail);
 }
 
-/* Alerts that were written for release 0.5 know a differing uid only by this name */
-static void uids_report(struct judge *j, const struct differences *all)
+static void differences_report(struct judge *j, const struct differences *all)
 {
-	const struct instance one = { .node = all->n->name,
-				      .users = all->uids.text,
-				      .advice = "give these users the same uid on all nodes" };
+	static const struct instance local = { .advice = NULL };
+	static const struct instance directory = {
+		.advice =
+		    "see that all nodes get these accounts from the same directory service, and "
+		    "not "
+		    "from /etc/passwd or /etc/group; then empty the cache on each node, with sssd",
+		.command = "sss_cache -E"
+	};
 
+	bundle_report(j, all, &all->local[true], PROBLEM_ACCOUNTS_DIFFER, local);
+	bundle_report(j, all, &all->directory[true], PROBLEM_ACCOUNTS_DIFFER, directory);
+	bundle_report(j, all, &all->local[false], PROBLEM_ACCOUNT_MISSING, local);
+	bundle_report(j, all, &all->directory[false], PROBLEM_ACCOUNT_MISSING, directory);
+	if (all->lagging.n > 0)
+		note_addf(
+		    j,
+		    "a change in the directory service has not reached each node's cache yet: %s",
+		    all->lagging.text);
+	/* Alerts that were written for release 0.5 know these only by this name */
 	if (all->uids.n > 0)
-		problem_addf(j, PROBLEM_SETTINGS_DIFFER, one, "uids differ from those on %s",
-			     all->first->name);
+		problem_addf(
+		    j, PROBLEM_SETTINGS_DIFFER,
+		    (struct instance){ .node = all->n->name,
+				       .users = all->uids.text,
+				       .advice = "give these users the same uid on all nodes, as "
+						 "accounts-differ or account-missing says" },
+		    "uids differ from those on %s", all->first->name);
 }
 
 static bool has_table(const struct node *n)
@@ -112,17 +162,15 @@ static bool tables_compare(struct judge *j, const struct node *first, const stru
 	struct differences all = { .first = first, .n = n };
 
 	account_tables_compare(ours, theirs, scope, difference_add, &all);
-	differences_report(j, &all, true);
-	differences_report(j, &all, false);
-	uids_report(j, &all);
+	differences_report(j, &all);
 	if (field_number(ours, "omitted", 0) + field_number(theirs, "omitted", 0) > 0 ||
 	    field_bool(scope, "is_partial", false))
 		not_tested_addf(
 		    j, "whether the nodes agree on all users and groups: there are too many");
 	json_object_put(theirs);
 	json_object_put(ours);
-	*lacks_some = all.is_first_lacking[false];
-	return all.texts[true].n > 0;
+	*lacks_some = all.local[false].is_first_lacking || all.directory[false].is_first_lacking;
+	return all.local[true].texts.n + all.directory[true].texts.n > 0;
 }
 
 /* A node remembers the ids of the others, which may be down, or may not have found the group yet */
@@ -188,15 +236,29 @@ static void homes_judge(struct judge *j, const struct node *n, json *homes)
 	const char *mount = field_text(homes, "mount", "?");
 	const uint64_t count = field_number(homes, "count", 1);
 	struct names users = { 0 };
+	struct instance one = { .node = n->name, .users = users.text };
+	json *table;
 
 	if (n->cib == NULL || is_mounted_by_pacemaker(n, mount))
 		return;
-	FOR_EACH_IN (user, field(homes, "users"))
-		names_add(&users, json_object_get_string(user));
+	table = account_table_unpack(n->serving);
+	FOR_EACH_IN (user, field(homes, "users")) {
+		char *name = text_copy(json_object_get_string(user));
+
+		names_add(&users, name);
+		if (account_origin_of(json_object_object_get(
+			field(table, "users"), account_key(name))) == ORIGIN_DIRECTORY)
+			one.advice = "move the directory to the cluster filesystem, and enter the "
+				     "new path where the "
+				     "account is kept, in the directory service or in /etc/passwd; "
+				     "or add the user to "
+				     "the share's 'invalid users'";
+		free(name);
+	}
+	json_object_put(table);
 	problem_addf(
-	    j, PROBLEM_HOME_LOCAL, (struct instance){ .node = n->name, .users = users.text },
-	    "share %.100s: %zu home%s on the local filesystem %s", field_text(homes, "share", "?"),
-	    (size_t)count, count > 1 ? "s are" : " is", mount);
+	    j, PROBLEM_HOME_LOCAL, one, "share %.100s: %zu home%s on the local filesystem %s",
+	    field_text(homes, "share", "?"), (size_t)count, count > 1 ? "s are" : " is", mount);
 }
 
 /* ---- the SID ---- */

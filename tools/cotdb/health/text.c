@@ -211,8 +211,12 @@ void health_text(json *report, FILE *out)
 		fputc('\n', out);
 		help_hint_print(out, field_text(field_at(report, "problems", 0), "name", "NAME"));
 	}
-	if (field_count(report, "unknown") + field_count(report, "not_tested") > 0)
+	if (field_count(report, "unknown") + field_count(report, "not_tested") +
+		field_count(report, "notes") >
+	    0)
 		fputc('\n', out);
+	FOR_EACH_IN (note, field(report, "notes"))
+		print_line(out, "Note: %s", json_object_get_string(note));
 	FOR_EACH_IN (unknown, field(report, "unknown"))
 		print_line(out, "Not known: %s", json_object_get_string(unknown));
 	FOR_EACH_IN (share, field(report, "not_tested"))

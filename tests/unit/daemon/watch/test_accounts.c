@@ -19,7 +19,8 @@
 
 struct node {
 	const char *passwd, *group;
-	json *facts; /* NULL: it is down */
+	json *facts;	    /* NULL: it is down */
+	bool has_directory; /* its accounts come from the name service, and its files are empty */
 };
 
 static struct watch *w;
@@ -30,9 +31,9 @@ static char *files_ask(const void *arg, const char *database, json *keys)
 {
 	const struct node *n = arg;
 
-	return must_copy(keys != NULL			   ? ""
-			 : strcmp(database, "passwd") == 0 ? n->passwd
-							   : n->group);
+	return must_copy((keys != NULL) != n->has_directory ? ""
+			 : strcmp(database, "passwd") == 0  ? n->passwd
+							    : n->group);
 }
 
 /* As another node gets it; the caller's to put */
@@ -69,7 +70,7 @@ static int begin(void **state)
 	json_object_object_add(field(scope, "gids"), "3001", NULL);
 	scope_configure("[global]\n[a]\n\tinvalid users = anna @guests\n");
 	for (size_t i = 0; i < NODES; i++)
-		nodes[i] = (struct node){ ANNA BERT, FINANCE GUESTS, NULL };
+		nodes[i] = (struct node){ ANNA BERT, FINANCE GUESTS, NULL, false };
 	watch_world_shell("mkdir @/0 @/1 @/2");
 	return 0;
 }
@@ -155,7 +156,8 @@ static const char *facts_compare(json *our_facts, json *their_facts)
 
 static const char *differences(const char *passwd, const char *group)
 {
-	json *ours = facts_of(&nodes[0]), *theirs = facts_of(&(struct node){ passwd, group, NULL });
+	json *ours = facts_of(&nodes[0]),
+	     *theirs = facts_of(&(struct node){ passwd, group, NULL, false });
 	const char *text = facts_compare(ours, theirs);
 
 	json_object_put(ours);
@@ -233,7 +235,7 @@ static void test_many(void **state)
 	}
 	fputs("\n" GUESTS, groups);
 	assert_int_equal(fclose(users) | fclose(groups), 0);
-	many = (struct node){ passwd, group, NULL };
+	many = (struct node){ passwd, group, NULL, false };
 	facts = facts_of(&many);
 	assert_in_range(json_object_object_length(field(facts, "users")), 5000, 19999);
 	assert_in_range(strlen(json_object_to_json_string_ext(facts, REPORT_STYLE)), 1, 210U << 10);
@@ -401,6 +403,111 @@ static void test_nobody_knows_among_new_nodes(void **state)
 	EXPECT("01", "");
 }
 
+static void test_a_primary_group_from_a_directory_counts_only_against_a_new_node(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < NODES; i++)
+		nodes[i].has_directory = true;
+	EXPECT("01", "");
+	nodes[0].passwd = nodes[2].passwd = "anna:x:1001:3002::/:\n" BERT;
+	EXPECT("01", "");
+	EXPECT("012", "2");
+	nodes[1].passwd = nodes[0].passwd;
+	EXPECT("012", "");
+	nodes[1].passwd = "anna:x:7:3002::/:\n" BERT;
+	EXPECT("012", "1");
+}
+
+/* Release 0.6 wrote this file, and has to read it again */
+static void test_the_file_keeps_its_format(void **state)
+{
+	json *wanted = json_tokener_parse(
+	    "{ \"format\": 1, \"is_new\": false, \"has_met\": true, \"is_wrong\": true, \"ids\": { "
+	    "\"user anna\": \"7:100\", \"user bert\": \"1002:100\", \"group finance\": \"3001\", "
+	    "\"group guests\": \"disputed\" } }");
+	json *written;
+
+	(void)state;
+	assert_int_equal(json_object_to_file(watch_world_text("@/0/accounts"), wanted), 0);
+	/* The file is written again, because a group has gone and an id is damaged */
+	watch_world_shell("sed -i 's/\"disputed\"/\"30x2\",\"group gone\":\"9\"/' @/0/accounts");
+	EXPECT("0", "0");
+	written = json_object_from_file(watch_world_text("@/0/accounts"));
+	assert_true(json_object_equal(wanted, written));
+	json_object_put(written);
+	json_object_put(wanted);
+}
+
+/* ---- caches ---- */
+
+/* The accounts whose differences node 0 finds overdue at that time */
+static const char *overdue_at(uint64_t minutes, bool is_peer_silent)
+{
+	static char text[64];
+	struct account_peers peers = { json_object_new_array(), is_peer_silent, false, false };
+	json *facts = facts_of(&nodes[0]), *table = account_table_unpack(facts);
+
+	if (!is_peer_silent)
+		json_object_array_add(peers.facts, facts_of(&nodes[1]));
+	w->now_ms = minutes * 60000;
+	cache_lag_judge(w, table, scope, &peers, facts);
+	json_object_put(w->accounts_json);
+	w->accounts_json = facts;
+	cache_lag_take(w);
+	assert_null(field(facts, "cache_clocks"));
+	text[0] = '\0';
+	FOR_EACH_MEMBER (m, field(facts, "cache_lag.overdue"))
+		(void)snprintf(text + strlen(text), sizeof(text) - strlen(text), "%s;",
+			       member_name(m));
+	json_object_put(peers.facts);
+	json_object_put(table);
+	return text;
+}
+
+static void test_each_cached_difference_has_its_own_clock(void **state)
+{
+	(void)state;
+	nodes[0].has_directory = nodes[1].has_directory = true;
+	nodes[0].group = FINANCE "guests:x:3002:\n";
+	assert_string_equal(overdue_at(1, false), "");
+	nodes[0].group = "finance:x:3001:\n" GUESTS;
+	assert_string_equal(overdue_at(100, false), "");
+	assert_string_equal(overdue_at(150, true), "");
+	nodes[0].passwd = ANNA "Bert:x:1002:200::/:\n";
+	assert_string_equal(overdue_at(219, false), "");
+	assert_string_equal(overdue_at(220, false), "group finance;");
+	/* The change is taken back just as it reaches the other node */
+	nodes[1].group = nodes[0].group;
+	nodes[0].group = FINANCE GUESTS;
+	assert_string_equal(overdue_at(221, false), "");
+	assert_string_equal(overdue_at(339, false), "user bert;");
+	nodes[1] = nodes[0];
+	assert_string_equal(overdue_at(400, false), "");
+}
+
+static void test_the_time_for_caches_is_a_setting(void **state)
+{
+	static const struct {
+		const char *value;
+		uint64_t pause_ms;
+	} rows[] = { { "50", 5000 },
+		     { "0", 0 },
+		     { "3h", 720000 },
+		     { "-1", 720000 },
+		     { "99999999999999999999", 720000 } };
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		char text[128];
+
+		(void)snprintf(text, sizeof(text), "[global]\n\tcotdb:account cache seconds = %s\n",
+			       rows[i].value);
+		smb_conf_free(&w->conf);
+		assert_int_equal(smb_conf_parse(must_copy(text), &w->conf), 0);
+		assert_int_equal(cache_lag_pause_ms(w), rows[i].pause_ms);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -408,6 +515,13 @@ int main(void)
 		cmocka_unit_test_setup_teardown(test_differences, begin, end),
 		cmocka_unit_test_setup_teardown(test_a_group_that_is_not_looked_up, begin, end),
 		cmocka_unit_test_setup_teardown(test_continued_lines_of_a_map, begin, end),
+		cmocka_unit_test_setup_teardown(
+		    test_a_primary_group_from_a_directory_counts_only_against_a_new_node, begin,
+		    end),
+		cmocka_unit_test_setup_teardown(test_each_cached_difference_has_its_own_clock,
+						begin, end),
+		cmocka_unit_test_setup_teardown(test_the_time_for_caches_is_a_setting, begin, end),
+		cmocka_unit_test_setup_teardown(test_the_file_keeps_its_format, begin, end),
 		cmocka_unit_test_setup_teardown(test_many, begin, end),
 		cmocka_unit_test_setup_teardown(test_damaged_facts, begin, end),
 		cmocka_unit_test_setup_teardown(test_the_changed_node_is_wrong, begin, end),

@@ -64,6 +64,7 @@ void watch_world_close(struct watch *w)
 	json_object_put(w->findings_json);
 	json_object_put(w->file_ids_json);
 	json_object_put(w->directories_json);
+	json_object_put(w->cache_clocks);
 	json_object_put(w->had);
 	free(w->shares);
 	free(w);
@@ -169,6 +170,9 @@ static void accounts_add(struct watch *w)
 	add_bool(field(w->accounts_json, "agreement.settled_groups"), "group staff", true);
 	json_object_object_del(scope, "users");
 	add_bool(field(scope, "forced"), "root", true);
+	cache_lag_judge(w, table, scope, &(struct account_peers){ 0 }, w->accounts_json);
+	json_object_object_del(w->accounts_json, "cache_clocks");
+	add_bool(field(w->accounts_json, "cache_lag.overdue"), "group staff", true);
 	json_object_object_add(w->accounts_json, "scope", scope);
 	json_object_put(table);
 	json_object_put(w->directories_json);
