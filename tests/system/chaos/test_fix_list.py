@@ -21,6 +21,7 @@ ELSEWHERE = {
     "samba/long-keytabs": ("net ads keytab", "create -P"),
     "samba/long-packages": ("check/smbd-version",),
     "samba/test_accounts.py": ("health/accounts-differ", "health/account-missing"),
+    "samba/test_accounts_directory.py": ("sss_cache -E",),
     "samba/test_admission.py": ("health/connect-failed", "health/domain-unusable", "net ads join"),
     "samba/test_clocks.py": ("health/clocks-differ",),
     "samba/test_cures.py": ("smbcontrol smbd reload-config",),
