@@ -89,6 +89,7 @@ unit_tests += tests/unit/tools/test_check_votes
 unit_tests += tests/unit/tools/test_check_watchdog
 unit_tests += tests/unit/tools/test_content
 unit_tests += tests/unit/tools/test_events
+unit_tests += tests/unit/tools/test_handover
 unit_tests += tests/unit/tools/test_health_rounds
 unit_tests += tests/unit/tools/test_layout
 unit_tests += tests/unit/tools/test_manual

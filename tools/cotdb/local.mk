@@ -44,6 +44,8 @@ libcommand_a_SOURCES = \
 	tools/cotdb/db/backup_write.c tools/cotdb/db/backup_write.h \
 	tools/cotdb/db/content.c tools/cotdb/db/content.h \
 	tools/cotdb/db/each.c tools/cotdb/db/each.h \
+	tools/cotdb/db/handover.c \
+	tools/cotdb/db/handover.h \
 	tools/cotdb/db/input.c tools/cotdb/db/input.h \
 	tools/cotdb/db/meaning.c tools/cotdb/db/meaning.def tools/cotdb/db/meaning.h \
 	tools/cotdb/db/migrate_copies.c tools/cotdb/db/migrate_copies.h \

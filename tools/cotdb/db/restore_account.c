@@ -50,15 +50,25 @@ static uint32_t password_time(const struct content *c, struct slice key)
 	return domain_value(c, PASSWORD, key).len > 0 ? seconds : 0;
 }
 
+static bool is_of_domain(struct slice key)
+{
+	for (size_t i = 0; i < sizeof(of_account) / sizeof(of_account[0]); i++)
+		if (begins_with(key, of_account[i]))
+			return true;
+	return false;
+}
+
+bool account_has_key(struct slice key)
+{
+	return is_of_domain(key) || begins_with(key, SALT);
+}
+
 /* A file from before the join has no password, and its restore undoes the join */
 static bool is_of_newer_account(struct slice key, const struct content *copy,
 				const struct content *served)
 {
-	for (size_t i = 0; i < sizeof(of_account) / sizeof(of_account[0]); i++)
-		if (begins_with(key, of_account[i]))
-			return password_time(copy, key) > 0 &&
-			       password_time(served, key) > password_time(copy, key);
-	return false;
+	return is_of_domain(key) && password_time(copy, key) > 0 &&
+	       password_time(served, key) > password_time(copy, key);
 }
 
 /* The salt has the server's name, as in host/files.example.org@EXAMPLE.ORG */
@@ -69,6 +79,17 @@ static bool is_of_other_server(const struct content *copy, const struct content 
 		    !slice_equal(content_value(served, r->key), r->value))
 			return true;
 	return false;
+}
+
+bool account_may_replace(const struct content *copy, const struct content *served)
+{
+	bool has_password = false, is_older = false;
+
+	for (const struct content_record *r = copy->record; r < copy->record + copy->n; r++) {
+		has_password |= begins_with(r->key, PASSWORD);
+		is_older |= is_of_newer_account(r->key, copy, served);
+	}
+	return has_password && (!is_older || is_of_other_server(copy, served));
 }
 
 void account_keep(struct plan *p, const struct content *copy, const struct content *served)

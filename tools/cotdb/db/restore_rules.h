@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* restore_rules.h: what a restore observes for records that depend on each other; private to restore_plan.c */
+/* restore_rules.h: what a restore observes for records that depend on each other; private to this directory */
 #ifndef COTDB_DB_RESTORE_RULES_H
 #define COTDB_DB_RESTORE_RULES_H
 
@@ -23,6 +23,10 @@ void ids_merge(struct merge *m);
 void registry_merge(struct merge *m);
 /* Of Samba's secrets: drops the steps that would change a machine account whose live password is newer */
 void account_keep(struct plan *p, const struct content *copy, const struct content *served);
+/* Whether the record is one of a machine account, or has a SID */
+bool account_has_key(struct slice key);
+/* Whether `copy` has a machine account, and `served` has no newer password of the same one */
+bool account_may_replace(const struct content *copy, const struct content *served);
 
 /* Whether Samba would allocate wrong ids, or convert the database, if it found other records without this one */
 bool ids_come_first(enum db_kind kind, const struct plan_step *s);
