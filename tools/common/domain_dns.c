@@ -260,7 +260,7 @@ static void servers_compare(struct domain_dns *d, enum domain_dns_state enough)
 /* ---- the change ---- */
 
 /* The words of the command that makes the change; the caller's to clear */
-static struct domain_dns_list command_words(const struct domain_dns *d)
+static struct domain_dns_list command_words(const struct domain_dns *d, bool is_printed)
 {
 	struct domain_dns_list words = { NULL, 0 };
 	const char *const begin[] = { "net", "ads", "dns",
@@ -274,7 +274,8 @@ static struct domain_dns_list command_words(const struct domain_dns *d)
 	for (size_t i = 0; i < d->foreign.n; i++)
 		list_add(&words, d->foreign.of[i]);
 	list_add(&words, "--force");
-	if (d->config != NULL && strcmp(d->config, SMB_CONF_PATH) != 0)
+	if (d->config != NULL && strcmp(d->config, SMB_CONF_PATH) != 0 &&
+	    !(is_printed && d->is_config_temporary))
 		text_list_add(&words.of, &words.n, "--configfile=%s", d->config);
 	list_add(&words, "-P");
 	return words;
@@ -282,7 +283,7 @@ static struct domain_dns_list command_words(const struct domain_dns *d)
 
 static char *command_text(const struct domain_dns *d)
 {
-	struct domain_dns_list words = command_words(d);
+	struct domain_dns_list words = command_words(d, true);
 	char *text;
 
 	for (size_t i = 0; i < words.n; i++) {
@@ -297,7 +298,7 @@ static char *command_text(const struct domain_dns *d)
 
 bool domain_dns_register(const struct domain_dns *d)
 {
-	struct domain_dns_list words = command_words(d);
+	struct domain_dns_list words = command_words(d, false);
 	const char **argv = calloc(words.n + 1, sizeof(*argv));
 	struct run r;
 

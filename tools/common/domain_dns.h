@@ -35,7 +35,9 @@ struct domain_dns_list {
 
 struct domain_dns {
 	/* Set by the caller, and borrowed until domain_dns_end() */
-	const char *config;	  /* smb.conf; NULL: Samba's default */
+	const char *config; /* smb.conf; NULL: Samba's default */
+	bool
+	    is_config_temporary; /* it stands for the default one, so commands that are printed omit it */
 	const char *name, *realm; /* NULL: by smb.conf. Before the join, give both. */
 	const char *dns_hostname; /* goes with these two; NULL or empty: not set */
 	unsigned int timeout_ms;  /* for each program, and for each round of questions */
