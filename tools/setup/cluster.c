@@ -26,6 +26,19 @@ bool cluster_has_active_cotdb(void)
 	return is_active;
 }
 
+bool cluster_has_database(const char *name)
+{
+	char *text = command_output(WORDS("cotdb", "status", "--json"));
+	json *status = text != NULL ? json_tokener_parse(text) : NULL;
+	bool has_it = field(status, "databases") == NULL;
+
+	FOR_EACH_IN (database, field(status, "databases"))
+		has_it |= is_same(field_text(database, "name", NULL), name);
+	json_object_put(status);
+	free(text);
+	return has_it;
+}
+
 int cluster_read(struct setup *s)
 {
 	char error[WHY_SIZE];

@@ -8,9 +8,12 @@
 static void addresses_want(struct setup *s)
 {
 	s->dns.config = local_cluster_conf();
+	s->dns.is_config_temporary = true;
 	s->dns.name = s->name;
 	s->dns.realm = s->dns_realm = text_copy(domain_realm(s));
-	s->dns.dns_hostname = s->dns_hostname = text_copy(registry_setting(s, "dns hostname", ""));
+	s->dns.dns_hostname = s->dns_hostname =
+	    text_copy(s->takeover.keeps_account ? smb_conf_text(&s->old.conf, 0, "dns hostname", "")
+						: registry_setting(s, "dns hostname", ""));
 	s->dns.timeout_ms = DOMAIN_DNS_MS;
 	for (size_t i = 0; i < s->cib->n_primitives; i++) {
 		const struct cib_primitive *p = &s->cib->primitives[i];
@@ -26,7 +29,8 @@ static void addresses_want(struct setup *s)
 
 static bool is_first_join(const struct setup *s)
 {
-	return s->realm != NULL && (domain_of_registry(s) == NULL || unfinished_is_continued(s));
+	return (s->realm != NULL || s->takeover.realm != NULL) &&
+	       (domain_of_registry(s) == NULL || unfinished_is_continued(s));
 }
 
 /* Whether the name has only dynamic records of service addresses, which nobody renews: an earlier release has

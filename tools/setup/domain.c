@@ -22,6 +22,8 @@ const char *domain_of_registry(const struct setup *s)
 
 const char *domain_realm(const struct setup *s)
 {
+	if (s->takeover.realm != NULL)
+		return s->takeover.realm;
 	return s->realm != NULL ? s->realm : domain_of_registry(s);
 }
 
@@ -65,6 +67,9 @@ static char *net_ads(const struct setup *s, const char *conf, bool is_as_user,
 	texts_add(&argv, "--option=realm=%s", domain_realm(s));
 	if (s->workgroup != NULL)
 		texts_add(&argv, "--option=workgroup=%s", s->workgroup);
+	/* Otherwise a join gives all entries of this node's keytab the new password (ads_keytab_create_default()) */
+	if (s->takeover.is_member)
+		texts_add(&argv, "--option=kerberos method=secrets only");
 	if (is_as_user && s->authentication_copy != NULL)
 		texts_add(&argv, "--authentication-file=%s", s->authentication_copy);
 	else if (is_as_user)
@@ -99,11 +104,21 @@ static bool workgroup_find(struct setup *s)
 	return s->workgroup != NULL;
 }
 
-/* cotdb has to be active for this */
-static bool has_account(const struct setup *s)
+bool domain_accepts(const char *conf)
 {
 	char *failure =
-	    net_ads(s, local_cluster_conf(), false, WORDS("testjoin", "--no-pass"), NULL);
+	    command_try(WORDS("net", "ads", "testjoin", "-P", "--configfile", conf), NULL, NULL);
+	const bool is_member = failure == NULL;
+
+	free(failure);
+	return is_member;
+}
+
+/* cotdb has to be active for this. Without -P, Samba 4.17 falls back on this node's own secrets.tdb
+ * (net_use_krb_machine_account()). */
+static bool has_account(const struct setup *s)
+{
+	char *failure = net_ads(s, local_cluster_conf(), false, WORDS("testjoin", "-P"), NULL);
 	bool is_member = failure == NULL;
 
 	free(failure);
@@ -221,12 +236,30 @@ static bool realm_check(struct setup *s)
 {
 	const char *now = domain_of_registry(s);
 
-	if (s->realm == NULL || now == NULL || name_equal(now, s->realm))
+	if (now == NULL || name_equal(now, domain_realm(s)))
 		return true;
 	setup_refuse(s,
 		     "the registry is from an earlier setup for the domain %s; use that --join, or "
 		     "remove security, realm and workgroup with net conf delparm global",
 		     now);
+	return false;
+}
+
+/* Whether the cluster gets a machine account from the old server that the domain accepts */
+static bool old_account_plan(struct setup *s)
+{
+	if (!s->takeover.keeps_account)
+		return false;
+	if (domain_accepts(local_old_conf())) {
+		texts_add(&s->plan, "keep the machine account %s$ in %s; clients need no change",
+			  s->name, domain_realm(s));
+		return true;
+	}
+	if (s->realm == NULL)
+		setup_refuse(s,
+			     "%s does not accept the old server's machine account; see why net ads "
+			     "testjoin -P fails, or add --join %s, which resets its password",
+			     domain_realm(s), domain_realm(s));
 	return false;
 }
 
@@ -236,11 +269,12 @@ void domain_plan(struct setup *s)
 		return;
 	node_check(s, s->stage == SETUP_DONE &&
 			  (domain_of_registry(s) != NULL || winbindd_is_set(s->owned.smbd)));
-	if (s->is_local || s->workgroup == NULL || (s->is_cotdb_active && is_trusted(s)))
+	if (s->is_local || s->workgroup == NULL || (s->is_cotdb_active && is_trusted(s)) ||
+	    old_account_plan(s))
 		return;
 	if (s->realm != NULL)
 		join_plan(s);
-	else
+	else if (s->takeover.realm == NULL)
 		texts_add(
 		    &s->notes,
 		    "The domain does not accept the cluster's account; to join again, run cotdb "
@@ -250,8 +284,8 @@ void domain_plan(struct setup *s)
 
 void domain_live_check(struct setup *s)
 {
-	if (realm_check(s) && s->realm == NULL && domain_realm(s) != NULL && s->holds_smbd &&
-	    !(workgroup_find(s) && is_trusted(s)))
+	if (realm_check(s) && s->realm == NULL && s->takeover.realm == NULL &&
+	    domain_realm(s) != NULL && s->holds_smbd && !(workgroup_find(s) && is_trusted(s)))
 		setup_refuse(
 		    s,
 		    "the registry is from an earlier setup for the domain %s, which does not "
@@ -266,6 +300,12 @@ int domain_join(struct setup *s)
 	char *failure;
 	int code = 0;
 
+	if (!s->is_joining && s->takeover.realm != NULL && !is_trusted(s))
+		return tool_fail(
+		    s->t, TOOL_EXIT_FAILED,
+		    "%s does not accept the cluster's account, and smbd stays stopped; see "
+		    "why net ads testjoin -P fails, and run this command again",
+		    domain_realm(s));
 	if (!s->is_joining || is_trusted(s))
 		return 0;
 	failure = net_ads(s, local_cluster_conf(), true, WORDS("join", "--no-dns-updates"), NULL);

@@ -216,6 +216,13 @@ static int conf_write(const char *text, const char *kept)
 	return error;
 }
 
+/* A node caches id mappings for a week, in the lock directory of that smb.conf, whichever server they are from
+ * (idmap_cache_set_sid2unixid()) */
+static int cache_flush(struct setup *s, const char *path)
+{
+	return command_change(s, WORDS("net", "cache", "flush", "--configfile", path), NULL);
+}
+
 int local_prepare(struct setup *s)
 {
 	int code = 0, error;
@@ -223,13 +230,13 @@ int local_prepare(struct setup *s)
 	for (size_t i = 0; code == 0 && i < s->services.n; i++)
 		code = command_change(
 		    s, WORDS("systemctl", "disable", "--now", s->services.text[i]), NULL);
+	texts_free(&s->services);
 	if (code != 0 || !s->writes_conf)
 		return code;
 	if ((code = undo_server_prepare(s)) != 0)
 		return code;
-	/* The node's cache has the SID of each uid, and its server may have had another SID than the one that counts */
-	if (s->is_local && s->may_be_old_server)
-		free(command_output(WORDS("net", "cache", "flush")));
+	if ((code = cache_flush(s, "/dev/null")) != 0)
+		return code;
 	error = conf_write(conf, BEFORE);
 	if (error != 0)
 		return tool_fail(s->t, TOOL_EXIT_FAILED, "cannot write " SMB_CONF_PATH ": %s",
@@ -241,10 +248,13 @@ int local_prepare(struct setup *s)
 int local_restore(struct setup *s, const char *text, const char *old_path)
 {
 	const bool is_edited = conf_is_edited();
-	int error = 0;
+	int code, error = 0;
 
 	if (!local_is_prepared())
 		return 0;
+	if ((code = cache_flush(s, "/dev/null")) != 0 ||
+	    (s->undo.was_server && (code = cache_flush(s, BEFORE)) != 0))
+		return code;
 	if (is_edited && link(SMB_CONF_PATH, EDITED) != 0)
 		return tool_fail(s->t, TOOL_EXIT_FAILED,
 				 "cannot keep the edited smb.conf as " EDITED ": %s",

@@ -14,6 +14,9 @@ cotdb_setup_SOURCES = \
 	tools/setup/local.c \
 	tools/setup/main.c \
 	tools/setup/network.c \
+	tools/setup/old_files.c \
+	tools/setup/old_files.def \
+	tools/setup/old_files.h \
 	tools/setup/old_server.c \
 	tools/setup/owned.c \
 	tools/setup/pacemaker.c \
@@ -36,10 +39,11 @@ cotdb_setup_SOURCES = \
 	tools/setup/takeover.h \
 	tools/setup/takeover_acls.c \
 	tools/setup/takeover_acls.h \
+	tools/setup/takeover_databases.c \
 	tools/setup/takeover_machine.c \
+	tools/setup/takeover_member.c \
 	tools/setup/takeover_proof.c \
 	tools/setup/takeover_shares.c \
-	tools/setup/takeover_users.c \
 	tools/setup/undo.c \
 	tools/setup/undo.h \
 	tools/setup/undo_conf.c \

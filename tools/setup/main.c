@@ -80,6 +80,8 @@ static void setup_plan(struct setup *s)
 	has_ground &= step_take(s, ground_check) && (s->n_shares > 0 || s->stage != SETUP_NEW);
 	takeover_machine_plan(s);
 	local_plan(s);
+	if (s->old.conf.n_sections > 0 && s->stage != SETUP_DONE)
+		old_server_running_check(s, &s->old.all.conf);
 	if (!s->is_local)
 		unfinished_find(s);
 	domain_plan(s);
@@ -114,10 +116,13 @@ static int samba_check(struct setup *s)
 	s->may_change_ids = !pacemaker_runs_smbd(cib);
 	cib_free(cib);
 	registry_read(s);
-	if (s->refusals.n == 0 && s->stage != SETUP_DONE)
-		takeover_users_check(s);
-	else if (s->refusals.n == 0 && s->is_takeover)
+	s->takeover.has_served =
+	    s->stage == SETUP_DONE ||
+	    (!undo_server_is_newer(s) && registry_setting(s, SMB_SID_SETTING, NULL) != NULL);
+	if (s->refusals.n == 0 && s->is_takeover && s->takeover.has_served)
 		(void)takeover_is_of_this_node(s);
+	else if (s->refusals.n == 0 && s->is_takeover)
+		takeover_databases_check(s);
 	if (s->refusals.n == 0 && !s->restarts_smbd && restart_is_needed(s))
 		setup_refuse(s,
 			     "smbd needs a restart, which the plan lacks; run this command again");
@@ -142,7 +147,9 @@ static int samba_configure(struct setup *s)
 		report_step(s, "cotdb is active");
 	if (code != 0 || (code = samba_check(s)) != 0 ||
 	    (code = registry_write_global(s, GLOBAL_SERVER)) != 0 ||
-	    (is_new && (code = takeover_users(s)) != 0) || (code = domain_join(s)) != 0 ||
+	    (s->is_takeover && !s->takeover.has_served &&
+	     (code = takeover_databases_copy(s)) != 0) ||
+	    (code = domain_join(s)) != 0 ||
 	    ((s->restarts_smbd || pacemaker_holds_smbd(s->cib)) &&
 	     (code = pacemaker_hold(s)) != 0) ||
 	    (code = registry_write_global(s, GLOBAL_AT_START)) != 0 ||
@@ -283,6 +290,11 @@ static int setup_run(struct setup *s)
 	    (code = request_check(s)) != 0)
 		return code;
 	(s->is_undo ? undo_plan : setup_plan)(s);
+	if (s->realm != NULL && s->old.conf.n_sections > 0 && !s->takeover.is_member)
+		return tool_fail(
+		    s->t, TOOL_EXIT_USAGE,
+		    "--join cannot be used with --take-over of a server that is no domain "
+		    "member; take it over first, and then run cotdb setup --join");
 	hold_respect(s);
 	if (s->refusals.n > 0 || (s->by_hand.n > 0 && needs_all_nodes(s)))
 		return report_refusals(s, "nothing was changed");

@@ -4,7 +4,7 @@
  * node that has some, unless they are taken over. Two nodes may have been one server, as in a pair with DRBD.
  */
 #include "config.h"
-#include "setup.h"
+#include "old_files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,28 +18,15 @@
 
 #define CTDB_DATABASES "/var/lib/ctdb/persistent/*.tdb.[0-9]*"
 #define TAKE	       "; run setup there with --take-over, or see takeover.md"
-#define SEE	       "; see takeover.md"
-#define PASSDB	       "passdb.tdb"
 
 /* The databases that say who the users are, and what they may do */
-static const char *const databases[] = { PASSDB, "group_mapping.tdb", "share_info.tdb" };
+static const char *const databases[] = { PASSDB, "group_mapping.tdb", SHARE_INFO };
 
 void old_server_free(struct old_server *old)
 {
 	samba_index_free(&old->index);
 	smb_conf_free(&old->conf);
 	samba_config_free(&old->all);
-}
-
-char *old_server_database(const struct smb_conf *conf, const char *name)
-{
-	const char *backend = smb_conf_text(conf, 0, "passdb backend", "");
-
-	if (strcmp(name, PASSDB) != 0)
-		return text_format("%s/%s", smb_conf_text(conf, 0, "state directory", ""), name);
-	if (strncmp(backend, "tdbsam:/", strlen("tdbsam:/")) == 0)
-		return text_copy(strchr(backend, '/'));
-	return text_format("%s/%s", smb_conf_text(conf, 0, "private dir", ""), name);
 }
 
 /* Calls use() for each of the databases that exists. False: one cannot be read. */
@@ -49,7 +36,7 @@ static bool databases_read(const struct smb_conf *conf,
 	bool is_read = true;
 
 	for (size_t i = 0; i < COUNT(databases); i++) {
-		char *path = old_server_database(conf, databases[i]);
+		char *path = old_file_path(conf, databases[i]);
 		struct tdb_context *tdb = tdb_open(path, 0, TDB_DEFAULT, O_RDONLY, 0);
 
 		is_read &= tdb != NULL ? use(tdb, arg) : errno == ENOENT;
@@ -81,12 +68,54 @@ bool old_server_is_used(const struct smb_conf *conf)
 	return is_used;
 }
 
+/* ---- daemons that still run ---- */
+
+/* A daemon holds a lock on its pid file for as long as it runs (pidfile_create()). 0: it does not. */
+static pid_t daemon_pid(const struct smb_conf *conf, const char *name)
+{
+	char *path = text_format("%s/%s.pid", smb_conf_text(conf, 0, "pid directory", ""), name);
+	const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	struct flock lock = { .l_type = F_WRLCK, .l_whence = SEEK_SET };
+	const bool is_held = fd >= 0 && fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+
+	if (fd >= 0)
+		(void)close(fd);
+	free(path);
+	return is_held ? lock.l_pid : 0;
+}
+
+/* What a daemon stored after the copy would be lost, and the cluster would give those ids out again. samba-dcerpcd is
+ * started by either of the others, and outlives them unless systemd ends it. */
+void old_server_running_check(struct setup *s, const struct smb_conf *conf)
+{
+	const bool stops_smbd = texts_have(&s->services, "smbd") || texts_have(&s->services, "smb");
+	const bool stops_winbindd = texts_have(&s->services, "winbind");
+	const struct {
+		const char *name;
+		bool is_stopped;
+	} daemons[] = { { "smbd", stops_smbd },
+			{ "winbindd", stops_winbindd },
+			{ "samba-dcerpcd", stops_smbd || stops_winbindd } };
+
+	for (size_t i = 0; i < COUNT(daemons); i++) {
+		const pid_t pid = daemon_pid(conf, daemons[i].name);
+
+		if (pid != 0 && !daemons[i].is_stopped)
+			texts_add(
+			    s->is_dry ? &s->notes : &s->refusals,
+			    "the old %s is running on %s as process %ld, and setup cannot stop it "
+			    "through systemd; stop it first",
+			    daemons[i].name, s->node, (long)pid);
+	}
+}
+
 /* ---- two nodes that are one server ---- */
 
 enum { PART_CONF, PART_SID, PART_USERS, PARTS };
 #define DIGITS 16 /* of each part of a digest */
 
-static const char *const part_names[PARTS] = { "smb.conf", "SID", "users or permissions" };
+static const char *const part_names[PARTS] = { "smb.conf", "SID",
+					       "users, id mappings or permissions" };
 
 /* Digests of pairs are added up, because the order of records means nothing */
 static uint64_t pair_digest(const void *key, size_t key_len, const void *value, size_t len)
@@ -116,6 +145,24 @@ static int record_add(struct tdb_context *tdb, TDB_DATA key, TDB_DATA data, void
 static bool records_add(struct tdb_context *tdb, void *sum)
 {
 	return tdb_traverse_read(tdb, record_add, sum) >= 0;
+}
+
+/* Of the other databases, only what a node that has never served does not get by itself */
+static uint64_t grants_digest(const struct smb_conf *conf)
+{
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < OLD_COPIED_N; i++) {
+		struct content c;
+
+		free(old_file_read(conf, old_copied_name(i), &c));
+		for (size_t k = 0; k < c.n; k++)
+			if (handover_is_grant(old_copied_name(i), c.record[k].key))
+				sum += pair_digest(c.record[k].key.p, c.record[k].key.len,
+						   c.record[k].value.p, c.record[k].value.len);
+		content_free(&c);
+	}
+	return sum;
 }
 
 /* Without defaults, since the node's own name is one of them */
@@ -149,7 +196,7 @@ char *old_server_digest(void)
 		digest = text_copy("unreadable");
 	} else if (old_server_is_used(&all.conf)) {
 		char *sid = sid_of(path);
-		uint64_t users = 0;
+		uint64_t users = grants_digest(&all.conf);
 
 		(void)databases_read(&all.conf, records_add, &users);
 		digest =
@@ -214,7 +261,7 @@ static void users_check(struct setup *s, const struct smb_conf *conf, const char
 	char *users;
 
 	if (smb_conf_text(conf, 0, "realm", "")[0] != '\0') {
-		setup_refuse(s, "the smb.conf of %s is for a domain already" SEE, s->node);
+		setup_refuse(s, "the smb.conf of %s is for a domain already" TAKE, s->node);
 		return;
 	}
 	if (smb_conf_bool(conf, 0, "clustering", false))

@@ -45,7 +45,8 @@ static int attribute_write(struct setup *s, const char *name, const char *value)
 int peers_notify(struct setup *s)
 {
 	char *view = peers_view(s), *digest = s->may_be_old_server ? old_server_digest() : NULL;
-	int code = attribute_write(s, WINBIND, !s->is_undo && domain_has_winbind() ? "yes" : NULL);
+	const bool has_state = !s->is_undo && (s->may_be_old_server || domain_has_winbind());
+	int code = attribute_write(s, WINBIND, has_state ? winbindd_state() : NULL);
 
 	if (code == 0 && (s->may_be_old_server || s->is_undo))
 		code = attribute_write(s, OLD_SERVER, digest);
@@ -139,6 +140,7 @@ static void answer_take(struct setup *s, const struct cib_node *node, json *answ
 	texts_take(&s->notes, answer, "notes");
 	texts_add(&s->reached, "%s", node->name);
 	old_server_compare(s, node->name, field_text(answer, "old_server", NULL));
+	winbindd_peer_check(s, node->name, field_text(answer, "winbind", NULL));
 	if (field(answer, "error") != NULL)
 		return;
 	if (s->stage == SETUP_NEW)
@@ -155,16 +157,19 @@ static bool peer_is_prepared(struct setup *s, const struct cib_node *node)
 					    ? cib_history(node, s->owned.smbd)
 					    : (struct cib_history){ .is_probed = false };
 	char *view = attribute_read(node->name, ATTRIBUTE);
-	char *winbind = domain_is_joined_later(s) ? attribute_read(node->name, WINBIND) : NULL;
+	const bool needs_nss = domain_is_joined_later(s) || s->takeover.realm != NULL;
+	char *winbind =
+	    needs_nss || s->takeover.needs_winbindd ? attribute_read(node->name, WINBIND) : NULL;
 	char *digest = s->stage == SETUP_NEW ? attribute_read(node->name, OLD_SERVER) : NULL;
 	const bool is_prepared =
 	    (smbd.is_started || (view != NULL && !smbd.has_failed && !smbd.is_unfit)) &&
-	    (winbind != NULL || !domain_is_joined_later(s));
+	    (is_same(winbind, WINBIND_WITH_NSS) || !needs_nss);
 
 	s->has_failed_peer |= !is_prepared && (smbd.has_failed || smbd.is_unfit);
 	if (view != NULL && s->stage == SETUP_NEW)
 		view_compare(s, node->name, view);
 	old_server_compare(s, node->name, digest);
+	winbindd_peer_check(s, node->name, winbind);
 	free(digest);
 	free(winbind);
 	free(view);

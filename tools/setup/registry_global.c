@@ -90,7 +90,7 @@ static void multichannel_disable(struct setup *s, struct layout_pairs *wanted)
 static void server_compare(struct setup *s, struct layout_pairs *pairs)
 {
 	const bool is_first_takeover =
-	    s->is_takeover && s->stage != SETUP_DONE && !s->takeover.has_users;
+	    s->is_takeover && s->stage != SETUP_DONE && !s->takeover.has_served;
 	struct layout_pairs wanted = { .n = 0 }, old = { .n = 0 };
 
 	layout_samba_global(&wanted, s->name);
@@ -165,7 +165,7 @@ static void member_compare(struct setup *s, struct layout_pairs *pairs)
 {
 	const size_t n_before = pairs->n;
 
-	if (!has_own_idmap(s)) {
+	if (!s->takeover.is_member && !has_own_idmap(s)) {
 		setting_want(s, IDMAP_BACKEND, "autorid", false, pairs);
 		setting_want(s, IDMAP_RANGE, AUTORID_RANGE, false, pairs);
 	}

@@ -223,7 +223,7 @@ int registry_write_shares(struct setup *s)
 	shares_compare(s, &changes);
 	if (s->refusals.n > 0)
 		code = tool_fail(s->t, TOOL_EXIT_FAILED, "%s", s->refusals.text[0]);
-	if (code == 0 && changes.n > 0 && s->stage == SETUP_DONE)
+	if (code == 0 && changes.n > 0 && s->takeover.has_served)
 		code = takeover_share_permissions(s);
 	if (code == 0 && changes.n > 0)
 		code = registry_changes_write(s, &changes);

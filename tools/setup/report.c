@@ -45,6 +45,8 @@ static json *answer_new(const struct setup *s)
 	json_object_object_add(answer, "notes", array_of(&s->notes));
 	if (s->is_local)
 		text_put(answer, "view", peers_view(s));
+	if (s->is_local && s->may_be_old_server)
+		add_text(answer, "winbind", winbindd_state());
 	if (digest != NULL)
 		add_text(answer, "old_server", digest);
 	free(digest);

@@ -168,10 +168,8 @@ int request_read(struct setup *s)
 		return tool_allow_only(
 		    t, TOOL_SET(undo) | TOOL_SET(local) | TOOL_SET(dry_run) | TOOL_SET(yes),
 		    "with --undo");
-	code = s->may_be_old_server
-		   ? tool_allow_only(t, ~TOOL_SET(join), "with --take-over")
-		   : tool_allow_only(t, ~TOOL_SET(old_server), "without --take-over");
-	if (code != 0)
+	if (!s->may_be_old_server &&
+	    (code = tool_allow_only(t, ~TOOL_SET(old_server), "without --take-over")) != 0)
 		return code;
 	if (s->is_local &&
 	    (code = tool_allow_only(
@@ -265,7 +263,8 @@ char *request_for_peer(const struct setup *s, bool has_mount)
 	}
 	if (s->t->option[TOOL_OPTION_interface] != NULL)
 		option_add(&words, "--interface", s->t->option[TOOL_OPTION_interface]);
-	if (s->realm != NULL || (domain_realm(s) != NULL && winbindd_is_set(s->owned.smbd)))
+	if (s->realm != NULL || s->takeover.realm != NULL ||
+	    (domain_realm(s) != NULL && winbindd_is_set(s->owned.smbd)))
 		option_add(&words, "--join", domain_realm(s));
 	text = texts_join(&words, " ");
 	texts_free(&words);

@@ -54,8 +54,8 @@ struct texts {
 #define texts_add(list, ...) text_list_add(&(list)->text, &(list)->n, __VA_ARGS__)
 
 struct setup_share {
-	char *name, *path;
-	size_t old; /* its section in the configuration that is taken over; 0: it is new */
+	char *name, *path; /* path: "" for a DFS proxy; those come last */
+	size_t old;	   /* its section in the configuration that is taken over; 0: it is new */
 	bool
 	    is_homes; /* each user has a directory somewhere on the filesystem, whose mount point is `path` */
 };
@@ -98,7 +98,15 @@ struct old_server {
 struct takeover {
 	bool is_conf_usable; /* the registry can hold the old text, and gets at least one share */
 	bool has_usershares;
-	bool has_users;		     /* the cluster already has the users of the old server */
+	bool has_id_mappings;
+	bool needs_winbindd; /* although it is no member */
+	/* The cluster has served since the old server stopped, so its databases are the newer ones. This is known only when
+	 * cotdb is active. */
+	bool has_served;
+	bool is_member; /* of Active Directory */
+	const char
+	    *realm; /* of that member until the cluster is finished; lent by its configuration */
+	bool keeps_account; /* the cluster has that member's name, and so its machine account */
 	char *map_source, *map_copy; /* a username map that is copied; NULL: none */
 	char *interfaces;	     /* for "bind interfaces only"; NULL: that is not taken over */
 	bool binds_nonlocal;	     /* smbd has to listen at addresses that its node lacks */
@@ -108,6 +116,7 @@ struct takeover {
 struct undo {
 	bool was_server;	  /* this node had users or shares before setup */
 	bool has_newest_replicas; /* cotdb is active here, and has all that is copied back */
+	bool is_same_member;	  /* the old server and the cluster have one machine account */
 	struct texts to_delete;	  /* ids in the CIB */
 };
 
@@ -232,6 +241,8 @@ void cluster_check(struct setup *s);
 /* Whether Pacemaker would start and fence what setup adds */
 void cluster_properties_check(struct setup *s);
 bool cluster_has_active_cotdb(void);
+/* True, too, if cotdb does not say */
+bool cluster_has_database(const char *name);
 /* node may be NULL */
 bool cluster_node_is_ready(const struct cib_node *node);
 
@@ -250,8 +261,8 @@ int local_restore(struct setup *s, const char *text, const char *old_path);
 void old_server_free(struct old_server *old);
 /* Whether ctdbd or a single server has something here that a new cluster would hide */
 void old_server_check(struct setup *s);
-/* Where the server keeps that database; the caller's to free() */
-char *old_server_database(const struct smb_conf *conf, const char *name);
+/* Refuses a daemon of that server that is running, unless setup stops it through systemd */
+void old_server_running_check(struct setup *s, const struct smb_conf *conf);
 /* Adds what its databases name to a scope of accounts. False: they cannot be read. */
 bool old_server_scope_add(const struct smb_conf *conf, json *scope);
 /* Whether it has users, a domain, or shares that an admin has made */
@@ -313,6 +324,13 @@ int pacemaker_release(struct setup *s);
 /* winbindd.c */
 /* smbd may be NULL */
 bool winbindd_is_set(const struct cib_primitive *smbd);
+/* For a standalone server that is taken over: decides whether the cluster runs winbindd */
+void winbindd_takeover_plan(struct setup *s);
+/* What this node has of winbind, as a word for another node's winbindd_peer_check() */
+const char *winbindd_state(void);
+#define WINBIND_WITH_NSS "yes"
+/* Refuses a node that could not give ids as the standalone server that is taken over; state may be NULL */
+void winbindd_peer_check(struct setup *s, const char *node, const char *state);
 bool winbindd_needs_restart(const struct setup *s);
 void winbindd_compare(struct setup *s);
 int winbindd_set(struct setup *s);
@@ -374,12 +392,14 @@ void continuous_notes_add(struct setup *s);
 /* domain.c */
 /* The domain that the registry makes the cluster a member of; NULL: none, or not known yet */
 const char *domain_of_registry(const struct setup *s);
-/* The realm of --join, or else that of the registry */
+/* The realm of --join, of the member that is taken over, or else of the registry */
 const char *domain_realm(const struct setup *s);
 /* Whether --join is new to a cluster that exists */
 bool domain_is_joined_later(const struct setup *s);
 /* Whether this node has winbindd, and NSS uses it */
 bool domain_has_winbind(void);
+/* Whether the domain accepts the machine account of the server with that smb.conf */
+bool domain_accepts(const char *conf);
 void domain_plan(struct setup *s);
 void domain_live_check(struct setup *s);
 int domain_join(struct setup *s);
@@ -403,6 +423,8 @@ int undo_server_begin(struct setup *s);
 int undo_server_end(struct setup *s);
 /* For a node that is being prepared: notes that the cluster has not taken over its server yet */
 int undo_server_prepare(struct setup *s);
+/* Whether this node has that note, or is about to get it */
+bool undo_server_is_newer(const struct setup *s);
 /* For a cluster that serves: forgets all such notes */
 int undo_server_forget(struct setup *s);
 

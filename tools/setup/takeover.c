@@ -12,13 +12,13 @@
 #include <stdlib.h>
 #include "lib/shell_word.h"
 #include "lib/utf8.h"
+#include "old_files.h"
 #include "tools/common/name.h"
 #include "tools/layout/layout.h"
 #include "tools/smb_conf/obstacles.h"
 
 #define IDMAP_BACKEND "idmap config * : backend"
 #define TDBSAM	      "tdbsam"
-#define BY_HAND	      "; see \"A domain member, or users in LDAP\" in takeover.md"
 
 bool takeover_leaves_out(const char *name)
 {
@@ -81,6 +81,14 @@ void takeover_settings(const struct setup *s, size_t section, struct layout_pair
 	}
 }
 
+/* "security = auto" is ADS for a member (lp_find_security()) */
+static bool is_member(const struct setup *s)
+{
+	return strstr(s->old.all.log, "\nServer role: ROLE_DOMAIN_MEMBER\n") != NULL &&
+	       smb_conf_text(&s->old.conf, 0, "realm", "")[0] != '\0' &&
+	       !name_equal(smb_conf_text(&s->old.conf, 0, "security", ""), "domain");
+}
+
 static bool is_single_server(struct setup *s)
 {
 	const char *backend = smb_conf_text(&s->old.conf, 0, "passdb backend", TDBSAM);
@@ -91,10 +99,11 @@ static bool is_single_server(struct setup *s)
 		    s,
 		    "the old smb.conf has \"clustering = yes\"; if ctdbd has run here, use cotdb "
 		    "migrate (migration.md), and otherwise delete that line");
-	if (smb_conf_text(&s->old.conf, 0, "realm", "")[0] != '\0' ||
-	    strstr(s->old.all.log, "\nServer role: ROLE_STANDALONE\n") == NULL)
-		setup_refuse(s, "--take-over needs a standalone server, and this one belongs to a "
-				"domain" BY_HAND);
+	if (!is_member(s) && (smb_conf_text(&s->old.conf, 0, "realm", "")[0] != '\0' ||
+			      strstr(s->old.all.log, "\nServer role: ROLE_STANDALONE\n") == NULL))
+		setup_refuse(
+		    s, "--take-over needs a standalone server or a member of Active Directory, "
+		       "and this one belongs to a domain in another way" TAKEOVER_BY_HAND);
 	else if (strcmp(backend, "smbpasswd") == 0 || strncmp(backend, "smbpasswd:", 10) == 0)
 		setup_refuse(
 		    s,
@@ -105,7 +114,7 @@ static bool is_single_server(struct setup *s)
 		 strncmp(backend, TDBSAM ":/", strlen(TDBSAM ":/")) != 0)
 		setup_refuse(s,
 			     "--take-over needs \"passdb backend = tdbsam\", and this server has "
-			     "%.*s" BY_HAND,
+			     "%.*s" TAKEOVER_BY_HAND,
 			     (int)strcspn(backend, ":"), backend);
 	return s->refusals.n == n_before;
 }
@@ -247,7 +256,11 @@ static void server_take(struct setup *s, const char *path)
 	s->takeover.is_conf_usable = is_usable && s->n_shares > 0;
 	obstacles_refuse(s, &s->old.all);
 	usershares_find(s, &s->old.all.conf);
-	texts_add(&s->plan, "copy the users, groups, share permissions and SID of %s", s->node);
+	s->takeover.is_member = is_member(s);
+	if (s->stage != SETUP_DONE) {
+		old_files_plan(s);
+		(is_member(s) ? takeover_member_plan : winbindd_takeover_plan)(s);
+	}
 	texts_add(&s->notes, "All nodes need the other files and programs that settings name.");
 }
 

@@ -9,6 +9,8 @@
 /* ---- takeover.c ---- */
 
 #define USERSHARES "usershare max shares"
+/* The end of a refusal */
+#define TAKEOVER_BY_HAND "; see \"Servers that setup does not take over\" in takeover.md"
 
 /* Reads local_old_conf() into s->old.conf, and adds its shares to s->share. Refuses what a cluster cannot reproduce. */
 void takeover_read(struct setup *s);
@@ -54,13 +56,19 @@ bool takeover_is_cluster_change(const struct samba_difference *d);
 /* The same comparison for the cluster's registry, before smbd is released. Returns 0, or the exit code */
 int takeover_prove_live(struct setup *s);
 
-/* ---- takeover_users.c; all need cotdb ---- */
+/* ---- takeover_member.c ---- */
 
-void takeover_users_check(struct setup *s);
-/* Copies the users, with the groups, the SID and the permissions of all shares */
-int takeover_users(struct setup *s);
-/* Copies the permissions of all shares; in a finished cluster, of those that the registry lacks. `net conf delshare`
- * deletes them, and a share without them grants all. So they have to be there before the share is, if smbd is running. */
+/* For a member of Active Directory: decides about its account, and refuses what the nodes could not do alike */
+void takeover_member_plan(struct setup *s);
+
+/* ---- takeover_databases.c; all need cotdb ---- */
+
+/* Refuses what the cluster would lose by the copy */
+void takeover_databases_check(struct setup *s);
+/* Copies the databases of old_files.def and the SID, compares them, and records that as SMB_COPIED_SETTING */
+int takeover_databases_copy(struct setup *s);
+/* Copies the permissions of the old server's shares that the registry lacks. `net conf delshare` deletes them, and a
+ * share without them grants all. So they have to be there before the share is, if smbd is running. */
 int takeover_share_permissions(struct setup *s);
 
 #endif

@@ -130,7 +130,10 @@ static bool difference_accept(struct proof *p, const struct samba_difference *d)
 		return p->s->takeover.interfaces == NULL;
 	if (strcmp(d->name, "username map") == 0)
 		return is_same(d->after, p->s->takeover.map_copy);
+	if (strcmp(d->name, "security") == 0 && p->s->takeover.is_member)
+		return name_equal(d->after, "ads");
 	if (takeover_leaves_out(d->name) || strcmp(d->name, SMB_SID_SETTING) == 0 ||
+	    strcmp(d->name, SMB_COPIED_SETTING) == 0 || strcmp(d->name, DOMAIN_DNS_SETTING) == 0 ||
 	    strcmp(d->name, NONLOCAL_SETTING) == 0 || strcmp(d->name, PER_USER_SETTING) == 0 ||
 	    continuous_explains(p->s, d->section, d->name, d->after))
 		return true;

@@ -6,8 +6,8 @@
 #ifndef COTDB_SETUP_UNDO_H
 #define COTDB_SETUP_UNDO_H
 
+#include "old_files.h"
 #include "takeover.h"
-#include "tools/cotdb/db/content.h"
 
 /* The end of a refusal, so that the way back is never closed */
 #define UNDO_BY_HAND                                                                               \
@@ -24,13 +24,17 @@ char *replica_read(const struct setup *s, const char *directory, const char *nam
 		   struct content *c);
 /* Writes a new file as a single server has it. 0 or -errno */
 int replica_write(const struct content *c, const char *path);
-/* Replaces a database of the old server, unless it has these records already. 0 or -errno */
-int replica_hand_back(const struct content *c, const char *path);
+/* What the old server would lose if it got that replica of a copied database */
+struct handover_loss replica_loss(const struct setup *s, const char *name, const struct content *c);
+/* Gives it to the old server, unless that has these records already. 0 or -errno */
+int replica_hand_back(const struct setup *s, const char *name, const struct content *c);
 /* A name that is free beside that file, for what it had before; the caller's to free() */
 char *undo_kept_path(const char *path);
 
 /* ---- undo_conf.c ---- */
 
+/* Whether the old server has that setting of [global], and the cluster has the same value */
+bool undo_conf_has_same(const struct setup *s, const struct smb_conf *cluster, const char *name);
 /* The single server's smb.conf with the cluster's settings and shares; the caller's to free(). NULL: the old one still
  * has them all, or there is a refusal. Adds what is not carried back to `lost`. It needs s->old.conf and s->old.all. */
 char *undo_conf_make(struct setup *s, const struct samba_config *cluster, struct texts *lost);

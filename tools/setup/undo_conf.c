@@ -19,7 +19,7 @@ struct way_back {
 	const struct smb_conf *cluster;
 	struct samba_index index; /* of the cluster's shares */
 	struct smb_conf defaults;
-	bool is_member; /* the cluster has joined a domain */
+	bool has_joined; /* the cluster is in a domain, and the old server is not in that one */
 	bool has_changed;
 	bool *is_closed; /* by the cluster's sections; [global] closes all */
 	struct texts *lost;
@@ -27,23 +27,31 @@ struct way_back {
 
 /* ---- where each setting comes from ---- */
 
+bool undo_conf_has_same(const struct setup *s, const struct smb_conf *cluster, const char *name)
+{
+	const char *old = smb_conf_text(&s->old.all.conf, 0, name, "");
+
+	return old[0] != '\0' && name_equal(old, smb_conf_text(cluster, 0, name, ""));
+}
+
+/* "idmap config" is not among these: it goes with the id mappings, and with the gids of groups */
 static bool is_of_domain(const char *name)
 {
-	return smb_list_has_exactly("realm security workgroup \"server role\"", name) ||
-	       strncmp(name, "idmap config", strlen("idmap config")) == 0;
+	return smb_list_has_exactly("realm security workgroup \"server role\"", name);
 }
 
 /* Whether the old server's own value counts, and not the cluster's */
 static bool is_old_servers(const struct way_back *b, const char *name)
 {
-	return takeover_leaves_out(name) || (b->is_member && is_of_domain(name));
+	return takeover_leaves_out(name) || (b->has_joined && is_of_domain(name));
 }
 
 static bool is_dropped(const char *name)
 {
 	return smb_list_has_exactly(
 	    "include copy clustering \"config backend\" \"registry shares\" " SMB_SID_SETTING
-	    " \"" NONLOCAL_SETTING "\" \"" PER_USER_SETTING "\" \"" DOMAIN_DNS_SETTING "\"",
+	    " \"" SMB_COPIED_SETTING "\" \"" NONLOCAL_SETTING "\" \"" PER_USER_SETTING
+	    "\" \"" DOMAIN_DNS_SETTING "\"",
 	    name);
 }
 
@@ -218,11 +226,10 @@ static void omissions_name(const struct way_back *b)
 
 static void losses_name(const struct way_back *b)
 {
-	if (b->is_member)
+	if (b->has_joined)
 		texts_add(b->lost,
-			  "the membership of %s, its idmap config and its id mappings are not "
-			  "carried back. Its users cannot log in, and after a new join they may "
-			  "get other ids than their files have",
+			  "the membership of %s is not carried back. Its users cannot log in until "
+			  "the server joins it; they then have the same ids",
 			  smb_conf_text(b->cluster, 0, "realm", ""));
 	if (samba_binds_interfaces(b->cluster))
 		texts_add(b->lost, "\"interfaces = %s\" is not carried back: %s",
@@ -237,7 +244,9 @@ char *undo_conf_make(struct setup *s, const struct samba_config *cluster, struct
 	struct way_back b = { .s = s,
 			      .cluster = &cluster->conf,
 			      .index = samba_index_make(&cluster->conf),
-			      .is_member = smb_conf_text(&cluster->conf, 0, "realm", "")[0] != '\0',
+			      .has_joined =
+				  smb_conf_text(&cluster->conf, 0, "realm", "")[0] != '\0' &&
+				  !undo_conf_has_same(s, &cluster->conf, "realm"),
 			      .is_closed = calloc(cluster->conf.n_sections, sizeof(bool)),
 			      .lost = lost };
 	struct samba_line line = { .rest = cluster->log };

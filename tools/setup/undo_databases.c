@@ -92,39 +92,66 @@ int replica_write(const struct content *c, const char *path)
 
 static bool file_has(const char *path, const struct content *c)
 {
-	struct tdb_context *tdb = tdb_open(path, 0, TDB_DEFAULT, O_RDONLY | O_CLOEXEC, 0);
-	bool has_all;
+	struct content stored = { .n = 0 };
+	char why[256];
+	const bool has_all =
+	    content_of_file_as(&stored, CONTENT_PLAIN, path, why, sizeof(why)) == 0 &&
+	    handover_is_complete(&stored, c);
 
-	if (tdb == NULL)
-		return errno == ENOENT && c->n == 0;
-	has_all = (size_t)tdb_traverse_read(tdb, NULL, NULL) == c->n;
-	for (size_t i = 0; has_all && i < c->n; i++) {
-		TDB_DATA value = tdb_fetch(tdb, data_of(c->record[i].key));
-
-		has_all = slice_equal(slice_of(value.dptr, value.dsize), c->record[i].value);
-		free(value.dptr);
-	}
-	(void)tdb_close(tdb);
+	content_free(&stored);
 	return has_all;
 }
 
-int replica_hand_back(const struct content *c, const char *path)
+static int file_replace(const char *path, const struct content *c)
 {
 	char *draft = text_format("%s.cotdb-new", path), *kept = undo_kept_path(path);
-	int error = 0;
+	int error;
 
-	if (!file_has(path, c)) {
-		(void)unlink(draft);
-		if ((error = replica_write(c, draft)) == 0 && !file_has(draft, c))
-			error = -EIO;
-		if (error == 0 &&
-		    ((link(path, kept) != 0 && errno != ENOENT) || rename(draft, path) != 0))
-			error = -errno;
-		if (error == 0)
-			error = state_folder_sync(path);
-		(void)unlink(draft);
-	}
+	(void)unlink(draft);
+	if ((error = replica_write(c, draft)) == 0 && !file_has(draft, c))
+		error = -EIO;
+	if (error == 0 && ((link(path, kept) != 0 && errno != ENOENT) || rename(draft, path) != 0))
+		error = -errno;
+	if (error == 0)
+		error = state_folder_sync(path);
+	(void)unlink(draft);
 	free(kept);
 	free(draft);
+	return error;
+}
+
+/* A cluster that release 0.6 has taken over may never have had the old server's id mappings */
+static bool is_unused(const char *name, const struct content *c)
+{
+	return c->n == 0 && handover_is_idmap(name);
+}
+
+struct handover_loss replica_loss(const struct setup *s, const char *name, const struct content *c)
+{
+	struct handover_loss loss = { .n = 0 };
+	struct content old;
+
+	free(old_file_read(&s->old.all.conf, name, &old));
+	if (!is_unused(name, c))
+		loss = handover_loss(&(struct handover){ name, c, &old, false });
+	content_free(&old);
+	return loss;
+}
+
+/* A file that cannot be read is replaced, and kept like any other */
+int replica_hand_back(const struct setup *s, const char *name, const struct content *c)
+{
+	char *path = old_file_path(&s->old.all.conf, name);
+	struct content old, wanted;
+	char *failure = old_file_read(&s->old.all.conf, name, &old);
+	int error = 0;
+
+	wanted = handover_result(&(struct handover){ name, c, &old, s->undo.is_same_member });
+	if (!is_unused(name, c) && (failure != NULL || !handover_is_complete(&old, &wanted)))
+		error = file_replace(path, &wanted);
+	free(wanted.record);
+	content_free(&old);
+	free(failure);
+	free(path);
 	return error;
 }

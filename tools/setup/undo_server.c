@@ -33,9 +33,6 @@
 #define SHARED	  "shared:"
 #define REGISTRY  "registry.tdb"
 
-static const char *const databases[] = { "share_info.tdb", "group_mapping.tdb",
-					 "account_policy.tdb", "passdb.tdb" };
-
 /* ---- the attribute ---- */
 
 static const char *persistent_dir(const struct setup *s)
@@ -69,9 +66,9 @@ static int attribute_set(struct setup *s, const char *node, const char *value)
 static bool has_newest_replicas(json *status)
 {
 	FOR_EACH_IN (database, field(status, "databases"))
-		for (size_t i = 0; i <= COUNT(databases); i++)
+		for (size_t i = 0; i <= OLD_COPIED_N; i++)
 			if (is_same(field_text(database, "name", NULL),
-				    i < COUNT(databases) ? databases[i] : REGISTRY) &&
+				    i < OLD_COPIED_N ? old_copied_name(i) : REGISTRY) &&
 			    !is_same(field_text(database, "state", "ok"), "ok"))
 				return false;
 	return field_bool(status, "is_active", false);
@@ -103,8 +100,8 @@ static bool has_all_disks(const struct setup *s)
 {
 	bool has_all = true;
 
-	for (size_t i = 0; i < COUNT(databases); i++) {
-		char *path = old_server_database(&s->old.all.conf, databases[i]);
+	for (size_t i = 0; i < OLD_COPIED_N; i++) {
+		char *path = old_file_path(&s->old.all.conf, old_copied_name(i));
 
 		has_all &= storage_is_all_mounted(s, path);
 		free(path);
@@ -118,9 +115,9 @@ static char *peer_attribute(const struct setup *s)
 	struct texts marks = { .n = 0 };
 	char *all, *attribute;
 
-	for (size_t i = 0; s->undo.was_server && own_attribute(s)[0] == '/' && i < COUNT(databases);
+	for (size_t i = 0; s->undo.was_server && own_attribute(s)[0] == '/' && i < OLD_COPIED_N;
 	     i++) {
-		char *path = old_server_database(&s->old.all.conf, databases[i]),
+		char *path = old_file_path(&s->old.all.conf, old_copied_name(i)),
 		     *mark = database_mark(path);
 
 		if (storage_mount_point(s, path) != NULL)
@@ -228,8 +225,15 @@ int undo_server_begin(struct setup *s)
 
 int undo_server_prepare(struct setup *s)
 {
-	return s->may_be_old_server && s->stage != SETUP_DONE ? attribute_set(s, s->node, UNSERVED)
-							      : 0;
+	if (!s->may_be_old_server || s->stage == SETUP_DONE ||
+	    is_same(attribute_of(s, s->node), UNSERVED))
+		return 0;
+	return attribute_set(s, s->node, UNSERVED);
+}
+
+bool undo_server_is_newer(const struct setup *s)
+{
+	return s->writes_conf || is_same(attribute_of(s, s->node), UNSERVED);
 }
 
 int undo_server_forget(struct setup *s)
@@ -249,7 +253,7 @@ int undo_server_forget(struct setup *s)
 /* ---- what is copied ---- */
 
 struct copy {
-	struct content contents[COUNT(databases)];
+	struct content contents[OLD_COPIED_N];
 	struct samba_config cluster;
 	char *conf;	   /* NULL: the old one */
 	struct texts lost; /* what is not carried back */
@@ -257,7 +261,7 @@ struct copy {
 
 static void copy_free(struct copy *c)
 {
-	for (size_t i = 0; i < COUNT(databases); i++)
+	for (size_t i = 0; i < OLD_COPIED_N; i++)
 		content_free(&c->contents[i]);
 	samba_config_free(&c->cluster);
 	texts_free(&c->lost);
@@ -276,16 +280,19 @@ static void copy_read(struct setup *s, const char *directory, struct copy *c)
 
 	if (failure == NULL && registry.n == 0)
 		failure = text_format("%s has no registry", directory);
-	for (size_t i = 0; failure == NULL && i < COUNT(databases); i++)
-		failure = replica_read(s, directory, databases[i], &c->contents[i]);
+	for (size_t i = 0; failure == NULL && i < OLD_COPIED_N; i++)
+		failure = replica_read(s, directory, old_copied_name(i), &c->contents[i]);
 	if (failure == NULL && !samba_load_with_registry(&c->cluster, SMB_CONF_PATH, registry_fill,
 							 &registry, command_change_ms()))
 		failure = text_copy(c->cluster.failure);
-	if (failure == NULL)
+	if (failure == NULL) {
+		s->undo.is_same_member = undo_conf_has_same(s, &c->cluster.conf, "realm") &&
+					 undo_conf_has_same(s, &c->cluster.conf, "netbios name");
 		c->conf = undo_conf_make(s, &c->cluster, &c->lost);
-	else
+	} else {
 		setup_refuse(s, "%s cannot read the cluster's users and shares: %s" UNDO_BY_HAND,
 			     s->node, failure);
+	}
 	content_free(&registry);
 	free(failure);
 }
@@ -346,6 +353,24 @@ static void own_status_read(struct setup *s)
 	free(text);
 }
 
+/* Deleted users and permissions are the admin's work, but hardly anybody deletes a mapping */
+static void mappings_warn(struct setup *s, const struct copy *c)
+{
+	for (size_t i = 0; i < OLD_COPIED_N; i++) {
+		const char *name = old_copied_name(i);
+		struct handover_loss loss;
+
+		if (handover_is_idmap(name) &&
+		    (loss = replica_loss(s, name, &c->contents[i])).n > 0)
+			texts_add(
+			    &s->plan,
+			    "%s: WARNING: the cluster lacks or contradicts id mappings of the old "
+			    "%s (%zu, such as: %s). The cluster's count, so older files may "
+			    "have another owner, or none",
+			    s->node, name, loss.n, loss.example);
+	}
+}
+
 void undo_server_plan(struct setup *s)
 {
 	struct copy c = { .conf = NULL };
@@ -376,10 +401,12 @@ void undo_server_plan(struct setup *s)
 		return;
 	}
 	copy_read(s, directory, &c);
-	texts_add(&s->plan,
-		  "%s: copy the users, passwords, groups and share permissions back to its server, "
-		  "and keep the files that this replaces as *.before-undo",
-		  s->node);
+	texts_add(
+	    &s->plan,
+	    "%s: copy the users, passwords, groups, id mappings and share permissions back to "
+	    "its server%s, and keep the files that this replaces as *.before-undo",
+	    s->node, s->undo.is_same_member ? ", with the machine account" : "");
+	mappings_warn(s, &c);
 	texts_add(&s->plan, "%s: %s", s->node,
 		  c.conf != NULL ? "write a smb.conf with the cluster's settings and shares"
 				 : "restore smb.conf, which has the cluster's settings and shares");
@@ -394,12 +421,12 @@ static int databases_hand_back(struct setup *s, const struct copy *c, const char
 {
 	int code = 0;
 
-	for (size_t i = 0; code == 0 && i < COUNT(databases); i++) {
-		char *path = old_server_database(&s->old.all.conf, databases[i]);
+	for (size_t i = 0; code == 0 && i < OLD_COPIED_N; i++) {
+		char *path = old_file_path(&s->old.all.conf, old_copied_name(i));
 		char *mark = database_mark(path);
 		const int error =
 		    strstr(attribute, mark) == NULL || storage_mount_point(s, path) == NULL
-			? replica_hand_back(&c->contents[i], path)
+			? replica_hand_back(s, old_copied_name(i), &c->contents[i])
 			: 0;
 
 		free(mark);
@@ -426,6 +453,34 @@ static int sid_hand_back(struct setup *s, const struct copy *c)
 	return code;
 }
 
+/* The cluster has left its service addresses in DNS, and the admin may have deleted an account that it did not use */
+static void membership_note(struct setup *s, const struct copy *c)
+{
+	const char *realm = smb_conf_text(&s->old.all.conf, 0, "realm", "");
+	const char *name = smb_conf_text(&c->cluster.conf, 0, "netbios name", "");
+	const char *dns_name = smb_conf_text(&c->cluster.conf, 0, "dns hostname", "");
+	char *host;
+
+	if (!undo_conf_has_same(s, &c->cluster.conf, "realm"))
+		return;
+	if (!domain_accepts(SMB_CONF_PATH))
+		texts_add(&s->notes,
+			  "%s does not accept the machine account of %s; if a controller can be "
+			  "reached, run net ads join there.",
+			  realm, s->node);
+	host = dns_name[0] != '\0' ? text_copy(dns_name) : text_format("%s.%s", name, realm);
+	if (s->undo.is_same_member)
+		texts_add(
+		    &s->notes,
+		    "DNS still leads to the service addresses. To give the name the addresses "
+		    "of %s, run this there: net ads dns register -P %s",
+		    s->node, shell_word(host).text);
+	else
+		texts_add(&s->notes, "The cluster's account %s$ and its name in DNS stay in %s.",
+			  name, realm);
+	free(host);
+}
+
 /* The plan was made while users could still change their passwords, so all is read again */
 static int copy_back(struct setup *s, const char *attribute)
 {
@@ -438,8 +493,8 @@ static int copy_back(struct setup *s, const char *attribute)
 	if (s->refusals.n > 0)
 		code = tool_fail(s->t, TOOL_EXIT_FAILED, "%s", s->refusals.text[0]);
 	else if ((code = databases_hand_back(s, &c, attribute)) == 0 &&
-		 (code = sid_hand_back(s, &c)) == 0)
-		code = local_restore(s, c.conf, kept);
+		 (code = sid_hand_back(s, &c)) == 0 && (code = local_restore(s, c.conf, kept)) == 0)
+		membership_note(s, &c);
 	copy_free(&c);
 	free(kept);
 	return code;

@@ -147,7 +147,7 @@ struct layout_plan wanted_objects(struct setup *s)
 		.filesystems = &fs,
 		.anchors = anchors,
 		.n_anchors = mount != NULL ? layout_anchors_find(s->cib, mount, anchors) : 0,
-		.has_winbindd = s->realm != NULL,
+		.has_winbindd = s->realm != NULL || s->takeover.realm != NULL,
 		.cotdb_params = &(const struct layout_setting){ "keep_connections", "true" },
 		.n_cotdb_params = s->keeps_connections && s->owned.cotdb == NULL,
 		.addresses = addresses,

@@ -112,7 +112,10 @@ BY_HAND = [("domain logons = yes\n", "belongs to a domain"), ("passdb backend = 
 # The refusals that test_takeover.py, test_undo.py and test_setup.py meet, and those that need a broken machine
 NOT_HERE = ("from an earlier setup", "which the old server has not", "on the old server, but", "more settings differ",
             "is a file server", "has databases of ctdbd", "for a domain already", "cannot read the smb.conf",
-            "cannot compare", "cannot load", "cannot tell", "has changed while")
+            "cannot compare", "cannot load", "cannot tell", "has changed while",
+            # test_takeover_member.py
+            "do not get their ids from winbindd", "refuses Kerberos logins", "belongs to the old machine account",
+            "needs a machine account of its own", "give --join that domain", "a node's own name")
 
 
 def refusals(c, case):
