@@ -42,10 +42,13 @@ def measure(shares: int) -> dict[str, float]:
         return times
 
 
-def main(args: argparse.Namespace) -> None:
-    pairs = [[measure(shares) for shares in SIZES] for _ in range(args.rounds)]
+def report(pairs: list[list[dict[str, float]]], sizes: tuple[int, int], what: str) -> None:
     for step in pairs[0][0]:
         few, many = (statistics.median(pair[i][step] for pair in pairs) for i in (0, 1))
         ratios = [pair[1][step] / pair[0][step] for pair in pairs]
-        print(f"{step}: {few:.1f} s for {SIZES[0]} shares, {many:.1f} s for {SIZES[1]}: "
+        print(f"{step}: {few:.1f} s for {sizes[0]} {what}, {many:.1f} s for {sizes[1]}: "
               f"{statistics.median(ratios):.1f} times ({min(ratios):.1f} to {max(ratios):.1f})")
+
+
+def main(args: argparse.Namespace) -> None:
+    report([[measure(shares) for shares in SIZES] for _ in range(args.rounds)], SIZES, "shares")

@@ -124,13 +124,30 @@ def undo(c, k=1):
 
 
 @contextlib.contextmanager
-def single_server(c, k=1):
+def single_server(c, k=1, has_winbindd=False):
     """The node's own smbd, outside Pacemaker"""
-    c.sh(k, "mkdir -p /run/samba; smbd -D </dev/null >/dev/null 2>&1")
-    c.wait("smbd listens", lambda: c.sh(k, "ss -Htln sport = :445"), 30, 0.2)
+    c.sh(k, "mkdir -p /run/samba")
+    if has_winbindd:
+        c.sh(k, "winbindd -D </dev/null >/dev/null 2>&1")
+        c.wait("winbindd answers", lambda: c.run(k, "wbinfo --ping").returncode == 0, 60, 0.2)
+    c.sh(k, "smbd -D </dev/null >/dev/null 2>&1")
+    c.wait("smbd listens", lambda: c.sh(k, "ss -Htln sport = :445"), 60, 0.2)
     yield
-    c.sh(k, "kill $(cat /run/samba/smbd.pid)")
-    c.wait("smbd has ended", lambda: c.fails(k, "pidof smbd"), 30, 0.2)
+    c.sh(k, "kill $(cat /run/samba/smbd.pid /run/samba/winbindd.pid /run/samba/samba-dcerpcd.pid) || :")
+    c.wait("they have ended", lambda: c.fails(k, "pidof smbd winbindd samba-dcerpcd"), 30, 0.2)
+
+
+def mappings_write(c, first, n, k=1):
+    """A winbindd_idmap.tdb with n uids, and as few hash chains as Samba gives it"""
+    c.sh(k, shlex.join(["/usr/bin/python3", "-c", f"""
+import os, struct, tdb
+db = tdb.Tdb("/var/lib/samba/winbindd_idmap.tdb", 0, tdb.NOSYNC | tdb.NOLOCK, os.O_RDWR | os.O_CREAT, 0o644)
+for uid in range({first}, {first + n}):
+    db[b"UID %d\\0" % uid] = b"S-1-5-21-1-2-3-%d\\0" % uid
+    db[b"S-1-5-21-1-2-3-%d\\0" % uid] = b"UID %d\\0" % uid
+for key, number in (b"USER HWM", {first + n}), (b"GROUP HWM", {first}), (b"IDMAP_VERSION", 2):
+    db[key + b"\\0"] = struct.pack("<I", number)
+"""]), 300)
 
 
 def state(c):

@@ -73,7 +73,7 @@ def test_join():
         c.sh(2, answer(c, 1, "cotdb setup --undo --yes")["by_hand"]["command"] + " --yes")
         prepare_by_hand(c, join)
         answer(c, 1, f"iconv -t utf-16 /run/admin | {join.replace('/run/admin', '/dev/stdin')} --yes")
-        c.sh(2, "net ads testjoin")
+        c.sh(2, "net ads testjoin -P")
 
 
 @pytest.mark.seconds(900)
