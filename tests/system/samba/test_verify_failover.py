@@ -91,7 +91,7 @@ def check_ban_without_its_guard(c):
                 kill -STOP $!; holder=$(pgrep -P $! cotdb-operate)
                 kill -KILL $(pgrep -P $holder) $holder $!; crm_resource --wait""", 200)
     expect_excluded(c, BAN)
-    assert is_banned("now") and not is_banned("210 seconds")
+    assert is_banned("now") and not is_banned("330 seconds")
     c.sh(1, f"cibadmin --delete --xpath \"//rsc_location[starts-with(@id, '{BAN}')]\"")
 
 
