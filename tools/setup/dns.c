@@ -29,7 +29,7 @@ static void addresses_want(struct setup *s)
 
 static bool is_first_join(const struct setup *s)
 {
-	return (s->realm != NULL || s->takeover.realm != NULL) &&
+	return (s->realm != NULL || s->takeover.is_member) &&
 	       (domain_of_registry(s) == NULL || unfinished_is_continued(s));
 }
 

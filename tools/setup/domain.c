@@ -67,9 +67,6 @@ static char *net_ads(const struct setup *s, const char *conf, bool is_as_user,
 	texts_add(&argv, "--option=realm=%s", domain_realm(s));
 	if (s->workgroup != NULL)
 		texts_add(&argv, "--option=workgroup=%s", s->workgroup);
-	/* Otherwise a join gives all entries of this node's keytab the new password (ads_keytab_create_default()) */
-	if (s->takeover.is_member)
-		texts_add(&argv, "--option=kerberos method=secrets only");
 	if (is_as_user && s->authentication_copy != NULL)
 		texts_add(&argv, "--authentication-file=%s", s->authentication_copy);
 	else if (is_as_user)

@@ -216,11 +216,24 @@ static int conf_write(const char *text, const char *kept)
 	return error;
 }
 
-/* A node caches id mappings for a week, in the lock directory of that smb.conf, whichever server they are from
- * (idmap_cache_set_sid2unixid()) */
-static int cache_flush(struct setup *s, const char *path)
+/* A node caches id mappings for a week, whichever server they are from (idmap_cache_set_sid2unixid()). directory: the
+ * lock directory; NULL: the default one. net gets no smb.conf, whose other directories may be on another node's disk. */
+static int cache_flush(struct setup *s, const char *directory)
 {
-	return command_change(s, WORDS("net", "cache", "flush", "--configfile", path), NULL);
+	char *option, *cache;
+	int code = 0;
+
+	if (directory == NULL)
+		return command_change(s, WORDS("net", "cache", "flush", "--configfile=/dev/null"),
+				      NULL);
+	option = text_format("--option=lock directory=%s", directory);
+	cache = text_format("%s/gencache.tdb", directory);
+	if (access(cache, F_OK) == 0)
+		code = command_change(
+		    s, WORDS("net", "cache", "flush", "--configfile=/dev/null", option), NULL);
+	free(cache);
+	free(option);
+	return code;
 }
 
 int local_prepare(struct setup *s)
@@ -235,7 +248,7 @@ int local_prepare(struct setup *s)
 		return code;
 	if ((code = undo_server_prepare(s)) != 0)
 		return code;
-	if ((code = cache_flush(s, "/dev/null")) != 0)
+	if ((code = cache_flush(s, NULL)) != 0)
 		return code;
 	error = conf_write(conf, BEFORE);
 	if (error != 0)
@@ -252,8 +265,10 @@ int local_restore(struct setup *s, const char *text, const char *old_path)
 
 	if (!local_is_prepared())
 		return 0;
-	if ((code = cache_flush(s, "/dev/null")) != 0 ||
-	    (s->undo.was_server && (code = cache_flush(s, BEFORE)) != 0))
+	if ((code = cache_flush(s, NULL)) != 0 ||
+	    (s->undo.was_server &&
+	     (code = cache_flush(s, smb_conf_text(&s->old.all.conf, 0, "lock directory", NULL))) !=
+		 0))
 		return code;
 	if (is_edited && link(SMB_CONF_PATH, EDITED) != 0)
 		return tool_fail(s->t, TOOL_EXIT_FAILED,

@@ -149,6 +149,7 @@ static int samba_configure(struct setup *s)
 	    (code = registry_write_global(s, GLOBAL_SERVER)) != 0 ||
 	    (s->is_takeover && !s->takeover.has_served &&
 	     (code = takeover_databases_copy(s)) != 0) ||
+	    (!s->is_takeover && is_new && (code = takeover_databases_forget(s)) != 0) ||
 	    (code = domain_join(s)) != 0 ||
 	    ((s->restarts_smbd || pacemaker_holds_smbd(s->cib)) &&
 	     (code = pacemaker_hold(s)) != 0) ||

@@ -6,8 +6,9 @@
 #include "setup.h"
 #include "tools/cotdb/db/handover.h"
 
-#define PASSDB	   "passdb.tdb"
-#define SHARE_INFO "share_info.tdb"
+#define PASSDB	      "passdb.tdb"
+#define GROUP_MAPPING "group_mapping.tdb"
+#define SHARE_INFO    "share_info.tdb"
 
 /* The databases that are copied */
 enum {

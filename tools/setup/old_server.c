@@ -20,7 +20,7 @@
 #define TAKE	       "; run setup there with --take-over, or see takeover.md"
 
 /* The databases that say who the users are, and what they may do */
-static const char *const databases[] = { PASSDB, "group_mapping.tdb", SHARE_INFO };
+static const char *const databases[] = { PASSDB, GROUP_MAPPING, SHARE_INFO };
 
 void old_server_free(struct old_server *old)
 {
@@ -114,8 +114,9 @@ void old_server_running_check(struct setup *s, const struct smb_conf *conf)
 enum { PART_CONF, PART_SID, PART_USERS, PARTS };
 #define DIGITS 16 /* of each part of a digest */
 
-static const char *const part_names[PARTS] = { "smb.conf", "SID",
-					       "users, id mappings or permissions" };
+static const char *const part_names[PARTS] = {
+	"smb.conf", "SID", "users, id mappings, permissions or machine password"
+};
 
 /* Digests of pairs are added up, because the order of records means nothing */
 static uint64_t pair_digest(const void *key, size_t key_len, const void *value, size_t len)
@@ -157,7 +158,7 @@ static uint64_t grants_digest(const struct smb_conf *conf)
 
 		free(old_file_read(conf, old_copied_name(i), &c));
 		for (size_t k = 0; k < c.n; k++)
-			if (handover_is_grant(old_copied_name(i), c.record[k].key))
+			if (handover_tells_servers_apart(old_copied_name(i), c.record[k].key))
 				sum += pair_digest(c.record[k].key.p, c.record[k].key.len,
 						   c.record[k].value.p, c.record[k].value.len);
 		content_free(&c);
@@ -231,8 +232,12 @@ void old_server_compare(struct setup *s, const char *node, const char *digest)
 		    "%s and %s are one old server: they have the same smb.conf, SID and users",
 		    s->node, node);
 	else if (s->t->option[TOOL_OPTION_old_server] != NULL)
-		texts_add(&s->plan, "give up the old server of %s, which differs in its %s", node,
-			  all);
+		texts_add(
+		    &s->plan,
+		    "give up the old server of %s, which differs in its %s. It gets the "
+		    "cluster's users and ids, also after --undo, so its own files may get other "
+		    "owners",
+		    node, all);
 	else
 		setup_refuse(
 		    s,

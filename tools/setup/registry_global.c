@@ -118,9 +118,8 @@ static void server_compare(struct setup *s, struct layout_pairs *pairs)
 			setup_refuse(
 			    s,
 			    "the registry has \"%s = %s\" from an earlier setup, and the old "
-			    "server needs \"%s\"; remove it with net conf delparm global, or "
-			    "continue without --take-over",
-			    old.pair[i].name, now, old.pair[i].value);
+			    "server needs \"%s\"; remove it with net conf delparm global%s",
+			    old.pair[i].name, now, old.pair[i].value, takeover_alternative(s));
 	}
 	layout_pairs_free(&wanted);
 	layout_pairs_free(&old);

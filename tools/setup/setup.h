@@ -106,6 +106,7 @@ struct takeover {
 	bool is_member; /* of Active Directory */
 	const char
 	    *realm; /* of that member until the cluster is finished; lent by its configuration */
+	bool has_new_name;  /* that member's account stays behind, and so do its keytabs */
 	bool keeps_account; /* the cluster has that member's name, and so its machine account */
 	char *map_source, *map_copy; /* a username map that is copied; NULL: none */
 	char *interfaces;	     /* for "bind interfaces only"; NULL: that is not taken over */

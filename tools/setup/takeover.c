@@ -42,10 +42,11 @@ char *takeover_with_fileid(const char *modules)
 	return text_format("%s%sfileid", modules, modules[0] != '\0' ? " " : "");
 }
 
-static bool is_copied(const char *name)
+static bool is_copied(const struct setup *s, const char *name)
 {
 	return !takeover_leaves_out(name) && strcmp(name, "include") != 0 &&
-	       strcmp(name, "copy") != 0;
+	       strcmp(name, "copy") != 0 &&
+	       !(s->takeover.has_new_name && strcmp(name, KERBEROS_METHOD) == 0);
 }
 
 void takeover_settings(const struct setup *s, size_t section, struct layout_pairs *pairs)
@@ -65,7 +66,7 @@ void takeover_settings(const struct setup *s, size_t section, struct layout_pair
 		char *value = strcmp(at->name, "vfs objects") == 0 ? takeover_with_fileid(at->value)
 								   : text_copy(at->value);
 
-		if (is_copied(at->name))
+		if (is_copied(s, at->name))
 			layout_set(pairs, at->name, value);
 		free(value);
 	}
@@ -257,9 +258,14 @@ static void server_take(struct setup *s, const char *path)
 	obstacles_refuse(s, &s->old.all);
 	usershares_find(s, &s->old.all.conf);
 	s->takeover.is_member = is_member(s);
+	s->takeover.has_new_name =
+	    is_member(s) &&
+	    !name_equal(smb_conf_text(&s->old.all.conf, 0, "netbios name", ""), s->name);
 	if (s->stage != SETUP_DONE) {
 		old_files_plan(s);
 		(is_member(s) ? takeover_member_plan : winbindd_takeover_plan)(s);
+		if (is_member(s) || s->takeover.needs_winbindd)
+			takeover_idmap_check(s);
 	}
 	texts_add(&s->notes, "All nodes need the other files and programs that settings name.");
 }

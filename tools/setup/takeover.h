@@ -8,7 +8,8 @@
 
 /* ---- takeover.c ---- */
 
-#define USERSHARES "usershare max shares"
+#define USERSHARES	"usershare max shares"
+#define KERBEROS_METHOD "kerberos method"
 /* The end of a refusal */
 #define TAKEOVER_BY_HAND "; see \"Servers that setup does not take over\" in takeover.md"
 
@@ -60,6 +61,8 @@ int takeover_prove_live(struct setup *s);
 
 /* For a member of Active Directory: decides about its account, and refuses what the nodes could not do alike */
 void takeover_member_plan(struct setup *s);
+/* For any server that gets winbindd: refuses the ways to ids that setup cannot compare */
+void takeover_idmap_check(struct setup *s);
 
 /* ---- takeover_databases.c; all need cotdb ---- */
 
@@ -67,6 +70,10 @@ void takeover_member_plan(struct setup *s);
 void takeover_databases_check(struct setup *s);
 /* Copies the databases of old_files.def and the SID, compares them, and records that as SMB_COPIED_SETTING */
 int takeover_databases_copy(struct setup *s);
+/* For a new cluster without --take-over: an old server may have gone on since an earlier one had copied its databases */
+int takeover_databases_forget(struct setup *s);
+/* The end of a refusal for what an earlier setup has left */
+const char *takeover_alternative(const struct setup *s);
 /* Copies the permissions of the old server's shares that the registry lacks. `net conf delshare` deletes them, and a
  * share without them grants all. So they have to be there before the share is, if smbd is running. */
 int takeover_share_permissions(struct setup *s);

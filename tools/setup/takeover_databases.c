@@ -16,7 +16,6 @@
 #include "old_files.h"
 
 #define SHARE_KEY "SECDESC/" /* then the share's name, and a NUL (lib/sharesec.c) */
-#define OTHERWISE ", or continue without --take-over"
 
 /* One database on both sides */
 struct pair {
@@ -42,7 +41,8 @@ static char *pair_open(const struct setup *s, const char *name, struct pair *p)
 	char *failure;
 	int error;
 
-	*p = (struct pair){ .handover = { name, &p->old, &p->live, s->takeover.keeps_account } };
+	*p = (struct pair){ .handover = { name, &p->old, &p->live, s->takeover.keeps_account,
+					  NULL } };
 	if ((failure = old_file_read(&s->old.all.conf, name, &p->old)) != NULL)
 		return failure;
 	if (p->old.n == 0 && !cluster_has_database(name))
@@ -65,27 +65,32 @@ static void pair_close(struct pair *p)
 
 /* ---- the check ---- */
 
+/* Without the copy, the cluster would give the ids of newer mappings to others */
+const char *takeover_alternative(const struct setup *s)
+{
+	return s->takeover.has_id_mappings ? "" : ", or continue without --take-over";
+}
+
 /* sharesec of Samba 4.25 needs the share, in spite of --force */
 static void loss_refuse(struct setup *s, const char *name, const struct handover_loss *loss)
 {
 	if (strcmp(name, PASSDB) == 0)
 		setup_refuse(s,
 			     "the cluster has users from an earlier setup, such as %s, which "
-			     "differ from the old server's; delete them with pdbedit" OTHERWISE,
-			     loss->name);
+			     "differ from the old server's; delete them with pdbedit%s",
+			     loss->name, takeover_alternative(s));
 	else if (strcmp(name, SHARE_INFO) == 0 &&
 		 samba_index_find(&s->registry.own_index, loss->name) != 0)
 		setup_refuse(s,
 			     "the cluster has other permissions for [%s] than the old server, "
-			     "from an earlier setup; give them up with sharesec --delete "
-			     "%s" OTHERWISE,
-			     loss->name, shell_word(loss->name).text);
+			     "from an earlier setup; give them up with sharesec --delete %s%s",
+			     loss->name, shell_word(loss->name).text, takeover_alternative(s));
 	else
 		setup_refuse(s,
 			     "the cluster's %s has records from an earlier setup that the old "
 			     "server lacks or contradicts (%zu, such as: %s); to give them up, "
-			     "save them with cotdb db backup and run ctdb wipedb %s" OTHERWISE,
-			     name, loss->n, loss->example, name);
+			     "save them with cotdb db backup and run ctdb wipedb %s%s",
+			     name, loss->n, loss->example, name, takeover_alternative(s));
 }
 
 void takeover_databases_check(struct setup *s)
@@ -95,12 +100,14 @@ void takeover_databases_check(struct setup *s)
 		const char *name = old_copied_name(i);
 		struct pair p;
 		char *failure = pair_open(s, name, &p);
-		const struct handover_loss loss = handover_loss(&p.handover);
+		struct content wanted = handover_result(&p.handover);
+		const struct handover_loss loss = handover_loss(name, &p.live, &wanted);
 
 		if (failure != NULL)
 			setup_refuse(s, "cannot compare %s", failure);
 		else if (loss.n > 0)
 			loss_refuse(s, name, &loss);
+		free(wanted.record);
 		pair_close(&p);
 		free(failure);
 	}
@@ -141,7 +148,7 @@ static char *pair_copy(struct pair *p)
 	struct content wanted = handover_result(&p->handover), stored = { .n = 0 };
 	char *failure = NULL;
 
-	if (handover_loss(&p->handover).n > 0) {
+	if (handover_loss(p->handover.database, &p->live, &wanted).n > 0) {
 		failure = text_format("%s: it has changed meanwhile", p->handover.database);
 	} else if (!handover_is_complete(&p->live, &wanted)) {
 		content_compare(&p->live, &wanted, change_note, p);
@@ -206,6 +213,14 @@ int takeover_databases_copy(struct setup *s)
 	if (code == 0)
 		report_step(s, "the databases are copied, and equal to the old server's");
 	return code;
+}
+
+int takeover_databases_forget(struct setup *s)
+{
+	if (registry_setting(s, SMB_COPIED_SETTING, NULL) == NULL)
+		return 0;
+	return command_change(s, WORDS("net", "conf", "delparm", "global", SMB_COPIED_SETTING),
+			      NULL);
 }
 
 /* ---- shares that are taken over again ---- */

@@ -16,7 +16,6 @@
 #include "tools/common/name.h"
 
 #define IDMAP_RANGE "idmap config * : range"
-#define KERBEROS    "kerberos method"
 
 static const char *setting(const struct setup *s, const char *name)
 {
@@ -52,13 +51,13 @@ static bool has_suffix(const char *text, const char *suffix)
 
 /* These backends have their mappings in a database that is copied, compute them, or get them from the domain. The
  * others ask a program, a library or a server that setup cannot compare between the nodes. */
-static void idmap_check(struct setup *s)
+void takeover_idmap_check(struct setup *s)
 {
 	const struct smb_section *global = &s->old.all.conf.sections[0];
 
 	for (const struct smb_setting *at = global->settings; at < global->settings + global->n;
 	     at++)
-		if (strncmp(at->name, "idmap config ", strlen("idmap config ")) == 0 &&
+		if (strncmp(at->name, "idmap", strlen("idmap")) == 0 &&
 		    (has_suffix(at->name, "script") ||
 		     (has_suffix(at->name, "backend") &&
 		      !smb_list_has("tdb tdb2 autorid rid ad", at->value))))
@@ -66,7 +65,7 @@ static void idmap_check(struct setup *s)
 				     "with \"%s = %.200s\", setup cannot tell that each node gives "
 				     "the users their ids" TAKEOVER_BY_HAND,
 				     at->name, at->value);
-	if (setting(s, IDMAP_RANGE)[0] == '\0' || !domain_has_winbind())
+	if (s->takeover.is_member && (setting(s, IDMAP_RANGE)[0] == '\0' || !domain_has_winbind()))
 		setup_refuse(
 		    s, "the old server's users do not get their ids from winbindd, which needs "
 		       "\"" IDMAP_RANGE "\" and winbind in nsswitch.conf" TAKEOVER_BY_HAND);
@@ -74,20 +73,33 @@ static void idmap_check(struct setup *s)
 
 /* ---- Kerberos ---- */
 
-/* With these two methods, smbd reads tickets only with the keytab (gse_krb5_get_server_keytab()). A password in
- * secrets.tdb is needed in any case, for NTLM. */
+/* With any method but the default, a join or a new password rewrites the node's keytab for the cluster's account
+ * (ads_keytab_create_default(); sync_pw2keytabs() in Samba 4.25). With two of them, smbd reads tickets only with the
+ * keytab (gse_krb5_get_server_keytab()). */
 static void keytab_check(struct setup *s)
 {
-	const char *method = setting(s, KERBEROS);
+	const char *method = setting(s, KERBEROS_METHOD);
 
-	if (name_equal(method, "system keytab") || name_equal(method, "dedicated keytab"))
-		setup_refuse(s,
-			     "with \"" KERBEROS " = %s\", a node without the old server's keytab "
-			     "refuses Kerberos logins; change that to \"secrets and keytab\"",
-			     method);
-	else if (name_equal(method, "secrets and keytab"))
-		texts_add(&s->plan, "the keytab is not taken over: smbd needs none; for other "
-				    "services see \"Keytabs\" in operations.md");
+	if (strstr(method, "keytab") == NULL)
+		return;
+	if (s->takeover.has_new_name)
+		texts_add(&s->plan,
+			  "\"" KERBEROS_METHOD
+			  " = %s\" is not taken over: smbd needs no keytab, and "
+			  "the node's stays that of the old account",
+			  method);
+	else if (!name_equal(method, "secrets and keytab"))
+		setup_refuse(
+		    s,
+		    "with \"" KERBEROS_METHOD " = %s\", a node without the old server's "
+		    "keytab refuses Kerberos logins; change that to \"secrets and keytab\"",
+		    method);
+	else
+		texts_add(
+		    &s->plan,
+		    "the keytab is not copied, and smbd needs none. From Samba 4.21 on, a node "
+		    "that changes the machine password replaces its own keytab; see "
+		    "\"Keytabs\" in operations.md");
 }
 
 /* ---- the name ---- */
@@ -137,7 +149,6 @@ void takeover_member_plan(struct setup *s)
 	    !is_name_of_node(s, old) && !is_name_of_node(s, setting(s, "dns hostname"));
 
 	s->takeover.realm = setting(s, "realm");
-	idmap_check(s);
 	keytab_check(s);
 	if (s->realm != NULL && !name_equal(s->realm, s->takeover.realm))
 		setup_refuse(s, "the old server is a member of %s; give --join that domain",

@@ -132,6 +132,8 @@ static bool difference_accept(struct proof *p, const struct samba_difference *d)
 		return is_same(d->after, p->s->takeover.map_copy);
 	if (strcmp(d->name, "security") == 0 && p->s->takeover.is_member)
 		return name_equal(d->after, "ads");
+	if (strcmp(d->name, KERBEROS_METHOD) == 0 && p->s->takeover.has_new_name)
+		return smb_list_has("default \"secrets only\"", d->after);
 	if (takeover_leaves_out(d->name) || strcmp(d->name, SMB_SID_SETTING) == 0 ||
 	    strcmp(d->name, SMB_COPIED_SETTING) == 0 || strcmp(d->name, DOMAIN_DNS_SETTING) == 0 ||
 	    strcmp(d->name, NONLOCAL_SETTING) == 0 || strcmp(d->name, PER_USER_SETTING) == 0 ||

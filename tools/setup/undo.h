@@ -24,10 +24,15 @@ char *replica_read(const struct setup *s, const char *directory, const char *nam
 		   struct content *c);
 /* Writes a new file as a single server has it. 0 or -errno */
 int replica_write(const struct content *c, const char *path);
-/* What the old server would lose if it got that replica of a copied database */
-struct handover_loss replica_loss(const struct setup *s, const char *name, const struct content *c);
-/* Gives it to the old server, unless that has these records already. 0 or -errno */
-int replica_hand_back(const struct setup *s, const char *name, const struct content *c);
+/* What the cluster has left on this node */
+struct replicas {
+	struct content contents[OLD_COPIED_N]; /* in the order of old_copied_name() */
+	struct samba_config cluster;
+};
+/* Adds to the plan which id mappings of either side the old server will not have */
+void replicas_warn(struct setup *s, const struct replicas *r);
+/* Gives the old server one of these databases, unless it has those records already. 0 or -errno */
+int replica_hand_back(const struct setup *s, const struct replicas *r, size_t i);
 /* A name that is free beside that file, for what it had before; the caller's to free() */
 char *undo_kept_path(const char *path);
 

@@ -43,6 +43,8 @@ static bool is_of_domain(const char *name)
 /* Whether the old server's own value counts, and not the cluster's */
 static bool is_old_servers(const struct way_back *b, const char *name)
 {
+	if (strcmp(name, KERBEROS_METHOD) == 0 && undo_conf_has_same(b->s, b->cluster, "realm"))
+		return !b->s->undo.is_same_member;
 	return takeover_leaves_out(name) || (b->has_joined && is_of_domain(name));
 }
 

@@ -120,38 +120,107 @@ static int file_replace(const char *path, const struct content *c)
 	return error;
 }
 
-/* A cluster that release 0.6 has taken over may never have had the old server's id mappings */
-static bool is_unused(const char *name, const struct content *c)
+/* ---- what the old server gets ---- */
+
+/* One database on both sides */
+struct pair {
+	struct content old;
+	char *failure; /* why the old server's cannot be read; NULL: it can */
+	struct handover handover;
+};
+
+static unsigned long first_id(const struct smb_conf *conf)
 {
-	return c->n == 0 && handover_is_idmap(name);
+	return strtoul(smb_conf_text(conf, 0, "idmap config * : range", ""), NULL, 10);
 }
 
-struct handover_loss replica_loss(const struct setup *s, const char *name, const struct content *c)
+static const struct content *groups_of(const struct replicas *r)
 {
-	struct handover_loss loss = { .n = 0 };
-	struct content old;
+	size_t i = 0;
 
-	free(old_file_read(&s->old.all.conf, name, &old));
-	if (!is_unused(name, c))
-		loss = handover_loss(&(struct handover){ name, c, &old, false });
-	content_free(&old);
-	return loss;
+	while (strcmp(old_copied_name(i), GROUP_MAPPING) != 0)
+		i++;
+	return &r->contents[i];
+}
+
+/* The cluster's "idmap config" comes back with its mappings. winbindd could not use a counter or a mapping from another
+ * range, so then the old ones do not count. The caller ends *p with pair_close(). */
+static void pair_open(const struct setup *s, const struct replicas *r, size_t i, struct pair *p)
+{
+	static const struct content none;
+	const char *name = old_copied_name(i);
+	const struct smb_conf *cluster = &r->cluster.conf;
+
+	p->failure = old_file_read(&s->old.all.conf, name, &p->old);
+	p->handover = (struct handover){ .database = name,
+					 .from = &r->contents[i],
+					 .into = &p->old,
+					 .moves_account = s->undo.is_same_member };
+	if (!handover_is_idmap(name))
+		return;
+	if (first_id(cluster) != first_id(&s->old.all.conf))
+		p->handover.into = &none;
+	if (smb_conf_text(cluster, 0, SMB_COPIED_SETTING, NULL) == NULL)
+		p->handover.groups = groups_of(r);
+}
+
+static void pair_close(struct pair *p)
+{
+	content_free(&p->old);
+	free(p->failure);
+}
+
+/* A cluster without winbindd has not made the database, and the old server keeps its own */
+static bool is_unused(const struct pair *p)
+{
+	return p->handover.from->n == 0 && handover_is_idmap(p->handover.database);
+}
+
+/* Deleted users and permissions are the admin's work, but hardly anybody deletes a mapping */
+void replicas_warn(struct setup *s, const struct replicas *r)
+{
+	for (size_t i = 0; i < OLD_COPIED_N; i++) {
+		const char *name = old_copied_name(i);
+		struct handover_loss of_old, of_cluster;
+		struct content result;
+		struct pair p;
+
+		if (!handover_is_idmap(name) || r->contents[i].n == 0)
+			continue;
+		pair_open(s, r, i, &p);
+		result = handover_result(&p.handover);
+		of_old = handover_loss(name, &p.old, &result);
+		of_cluster = handover_loss(name, &r->contents[i], &result);
+		if (of_old.n > 0)
+			texts_add(
+			    &s->plan,
+			    "%s: WARNING: the cluster's id mappings replace some of the old %s "
+			    "(%zu, such as: %s), so older files may have another owner, or none",
+			    s->node, name, of_old.n, of_old.example);
+		if (of_cluster.n > 0)
+			texts_add(&s->plan,
+				  "%s: WARNING: the cluster's %s has given gids of local groups to "
+				  "others too (%zu, such as: %s). The groups keep them",
+				  s->node, name, of_cluster.n, of_cluster.example);
+		free(result.record);
+		pair_close(&p);
+	}
 }
 
 /* A file that cannot be read is replaced, and kept like any other */
-int replica_hand_back(const struct setup *s, const char *name, const struct content *c)
+int replica_hand_back(const struct setup *s, const struct replicas *r, size_t i)
 {
-	char *path = old_file_path(&s->old.all.conf, name);
-	struct content old, wanted;
-	char *failure = old_file_read(&s->old.all.conf, name, &old);
+	char *path = old_file_path(&s->old.all.conf, old_copied_name(i));
+	struct content wanted;
+	struct pair p;
 	int error = 0;
 
-	wanted = handover_result(&(struct handover){ name, c, &old, s->undo.is_same_member });
-	if (!is_unused(name, c) && (failure != NULL || !handover_is_complete(&old, &wanted)))
+	pair_open(s, r, i, &p);
+	wanted = handover_result(&p.handover);
+	if (!is_unused(&p) && (p.failure != NULL || !handover_is_complete(&p.old, &wanted)))
 		error = file_replace(path, &wanted);
 	free(wanted.record);
-	content_free(&old);
-	free(failure);
+	pair_close(&p);
 	free(path);
 	return error;
 }

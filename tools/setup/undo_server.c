@@ -132,9 +132,9 @@ static char *peer_attribute(const struct setup *s)
 	return attribute;
 }
 
-enum replicas { REPLICAS_IDLE, REPLICAS_DOUBTFUL, REPLICAS_NEWEST, REPLICAS_NO_ANSWER };
+enum replica_state { REPLICAS_IDLE, REPLICAS_DOUBTFUL, REPLICAS_NEWEST, REPLICAS_NO_ANSWER };
 
-static enum replicas replicas_by_status(json *status)
+static enum replica_state replicas_by_status(json *status)
 {
 	return has_newest_replicas(status) ? REPLICAS_NEWEST : REPLICAS_DOUBTFUL;
 }
@@ -149,10 +149,10 @@ static bool is_started_elsewhere(const struct setup *s, const char *name)
 }
 
 /* Without this node's daemon, Pacemaker says where cotdb runs, and only ssh can ask what it has there */
-static enum replicas replicas_of(const struct setup *s, const struct picture *picture,
-				 const char *name)
+static enum replica_state replicas_of(const struct setup *s, const struct picture *picture,
+				      const char *name)
 {
-	enum replicas replicas;
+	enum replica_state replicas;
 	json *status;
 
 	FOR_EACH_NODE (n, picture)
@@ -184,7 +184,7 @@ void undo_server_warn(struct setup *s)
 /* If cotdb is active nowhere, an interrupted --undo may have stopped it, and its attributes stay */
 int undo_server_begin(struct setup *s)
 {
-	enum replicas *replicas = calloc(s->servers.n + 1, sizeof(*replicas));
+	enum replica_state *replicas = calloc(s->servers.n + 1, sizeof(*replicas));
 	char *theirs = peer_attribute(s);
 	struct tool brief = *s->t;
 	bool is_any_active = false;
@@ -253,8 +253,7 @@ int undo_server_forget(struct setup *s)
 /* ---- what is copied ---- */
 
 struct copy {
-	struct content contents[OLD_COPIED_N];
-	struct samba_config cluster;
+	struct replicas replicas;
 	char *conf;	   /* NULL: the old one */
 	struct texts lost; /* what is not carried back */
 };
@@ -262,8 +261,8 @@ struct copy {
 static void copy_free(struct copy *c)
 {
 	for (size_t i = 0; i < OLD_COPIED_N; i++)
-		content_free(&c->contents[i]);
-	samba_config_free(&c->cluster);
+		content_free(&c->replicas.contents[i]);
+	samba_config_free(&c->replicas.cluster);
 	texts_free(&c->lost);
 	free(c->conf);
 }
@@ -281,14 +280,16 @@ static void copy_read(struct setup *s, const char *directory, struct copy *c)
 	if (failure == NULL && registry.n == 0)
 		failure = text_format("%s has no registry", directory);
 	for (size_t i = 0; failure == NULL && i < OLD_COPIED_N; i++)
-		failure = replica_read(s, directory, old_copied_name(i), &c->contents[i]);
-	if (failure == NULL && !samba_load_with_registry(&c->cluster, SMB_CONF_PATH, registry_fill,
-							 &registry, command_change_ms()))
-		failure = text_copy(c->cluster.failure);
+		failure = replica_read(s, directory, old_copied_name(i), &c->replicas.contents[i]);
+	if (failure == NULL &&
+	    !samba_load_with_registry(&c->replicas.cluster, SMB_CONF_PATH, registry_fill, &registry,
+				      command_change_ms()))
+		failure = text_copy(c->replicas.cluster.failure);
 	if (failure == NULL) {
-		s->undo.is_same_member = undo_conf_has_same(s, &c->cluster.conf, "realm") &&
-					 undo_conf_has_same(s, &c->cluster.conf, "netbios name");
-		c->conf = undo_conf_make(s, &c->cluster, &c->lost);
+		s->undo.is_same_member =
+		    undo_conf_has_same(s, &c->replicas.cluster.conf, "realm") &&
+		    undo_conf_has_same(s, &c->replicas.cluster.conf, "netbios name");
+		c->conf = undo_conf_make(s, &c->replicas.cluster, &c->lost);
 	} else {
 		setup_refuse(s, "%s cannot read the cluster's users and shares: %s" UNDO_BY_HAND,
 			     s->node, failure);
@@ -353,22 +354,21 @@ static void own_status_read(struct setup *s)
 	free(text);
 }
 
-/* Deleted users and permissions are the admin's work, but hardly anybody deletes a mapping */
-static void mappings_warn(struct setup *s, const struct copy *c)
+/* A cluster that has served is held again while setup brings back its resources */
+static bool is_held_for_repair(const struct setup *s)
 {
-	for (size_t i = 0; i < OLD_COPIED_N; i++) {
-		const char *name = old_copied_name(i);
-		struct handover_loss loss;
+	char *sid;
+	bool has_served;
 
-		if (handover_is_idmap(name) &&
-		    (loss = replica_loss(s, name, &c->contents[i])).n > 0)
-			texts_add(
-			    &s->plan,
-			    "%s: WARNING: the cluster lacks or contradicts id mappings of the old "
-			    "%s (%zu, such as: %s). The cluster's count, so older files may "
-			    "have another owner, or none",
-			    s->node, name, loss.n, loss.example);
-	}
+	if (s->stage != SETUP_HELD || !s->is_cotdb_active)
+		return false;
+	for (size_t i = 0; i < s->cib->n_nodes; i++)
+		if (is_same(cib_node_value(&s->cib->nodes[i], ATTRIBUTE), UNSERVED))
+			return false;
+	sid = command_output(WORDS("net", "conf", "getparm", "global", SMB_SID_SETTING));
+	has_served = sid != NULL;
+	free(sid);
+	return has_served;
 }
 
 void undo_server_plan(struct setup *s)
@@ -377,6 +377,8 @@ void undo_server_plan(struct setup *s)
 	const char *attribute, *directory;
 
 	own_status_read(s);
+	if (is_held_for_repair(s))
+		s->stage = SETUP_DONE;
 	s->undo.was_server = old_server_read(s);
 	storage_read(s);
 	attribute = own_attribute(s);
@@ -406,7 +408,7 @@ void undo_server_plan(struct setup *s)
 	    "%s: copy the users, passwords, groups, id mappings and share permissions back to "
 	    "its server%s, and keep the files that this replaces as *.before-undo",
 	    s->node, s->undo.is_same_member ? ", with the machine account" : "");
-	mappings_warn(s, &c);
+	replicas_warn(s, &c.replicas);
 	texts_add(&s->plan, "%s: %s", s->node,
 		  c.conf != NULL ? "write a smb.conf with the cluster's settings and shares"
 				 : "restore smb.conf, which has the cluster's settings and shares");
@@ -426,7 +428,7 @@ static int databases_hand_back(struct setup *s, const struct copy *c, const char
 		char *mark = database_mark(path);
 		const int error =
 		    strstr(attribute, mark) == NULL || storage_mount_point(s, path) == NULL
-			? replica_hand_back(s, old_copied_name(i), &c->contents[i])
+			? replica_hand_back(s, &c->replicas, i)
 			: 0;
 
 		free(mark);
@@ -441,7 +443,7 @@ static int databases_hand_back(struct setup *s, const struct copy *c, const char
 /* The second node of a pair may have had a SID of its own */
 static int sid_hand_back(struct setup *s, const struct copy *c)
 {
-	const char *sid = smb_conf_text(&c->cluster.conf, 0, SMB_SID_SETTING, NULL);
+	const char *sid = smb_conf_text(&c->replicas.cluster.conf, 0, SMB_SID_SETTING, NULL);
 	const char *conf = SMB_CONF_BEFORE;
 	char *old = sid != NULL && has_all_disks(s) ? sid_of(conf) : NULL;
 	const int code =
@@ -457,11 +459,11 @@ static int sid_hand_back(struct setup *s, const struct copy *c)
 static void membership_note(struct setup *s, const struct copy *c)
 {
 	const char *realm = smb_conf_text(&s->old.all.conf, 0, "realm", "");
-	const char *name = smb_conf_text(&c->cluster.conf, 0, "netbios name", "");
-	const char *dns_name = smb_conf_text(&c->cluster.conf, 0, "dns hostname", "");
+	const char *name = smb_conf_text(&c->replicas.cluster.conf, 0, "netbios name", "");
+	const char *dns_name = smb_conf_text(&c->replicas.cluster.conf, 0, "dns hostname", "");
 	char *host;
 
-	if (!undo_conf_has_same(s, &c->cluster.conf, "realm"))
+	if (!undo_conf_has_same(s, &c->replicas.cluster.conf, "realm"))
 		return;
 	if (!domain_accepts(SMB_CONF_PATH))
 		texts_add(&s->notes,

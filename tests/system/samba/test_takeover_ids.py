@@ -83,7 +83,7 @@ def test_many_mappings_and_a_second_server(cluster):
         write(c, CONF + "[global]\nnetbios name = OLD\n", k=k)
         c.sh(k, "net setlocalsid S-1-5-21-7-8-9")
         mappings_write(c, 90000, 50000 + k, k)
-    refuses(c, TAKE_OVER, "differs from .* in its users, id mappings or permissions;")
+    refuses(c, TAKE_OVER, "differs from .* in its users, id mappings,")
     dump = "net idmap dump | grep '^UID ' | sort | cksum"
     before = c.sh(1, dump)
     answer(c, 1, f"{TAKE_OVER} --old-server {c.name(1)} --yes")
@@ -112,9 +112,31 @@ def test_undo_of_what_0_6_has_taken_over(cluster, has_winbindd):
     assert "winbindd" not in str(answer(c, 1, TAKE_OVER + " --dry-run")["plan"])
     if has_winbindd:
         c.sh(1, "crm_resource -r p_smbd -p winbindd -v true && crm_resource --wait", 200)
-        c.wait("winbindd gives out a gid", lambda: c.run(2, "wbinfo --sid-to-gid S-1-1-0").returncode == 0, 60, 1)
-    assert ("WARNING: the cluster lacks or contradicts id mappings" in str(undo(c)["plan"])) == has_winbindd
-    assert (c.sh(1, "net idmap dump | sort") == mappings) != has_winbindd
+        c.sh(2, "cotdb wait-serving", 200)
+        finance = c.sh(1, "stat -c %g /clusterfs/share/finance")
+        assert any(c.sh(2, f"wbinfo --sid-to-gid S-1-5-{rid}") == finance for rid in range(12, 21)), "it is given twice"
+    assert ("has given gids of local groups to others" in str(undo(c)["plan"])) == has_winbindd
+    assert has_winbindd or c.sh(1, "net idmap dump | sort") == mappings
+    gid = c.sh(1, "stat -c %g /clusterfs/share/finance").strip()
+    assert "GID" in c.sh(1, "net idmap dump") and f"GID {gid} " not in c.sh(1, "net idmap dump")
     with single_server(c, has_winbindd=True):
         expect_one_sid_for_each_gid(c, 1)
         assert readers(c, 1, "finance") == ["payroll"]
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
+def test_a_second_setup_that_does_not_take_over(cluster):
+    """The old server has gone on since the undo, so check compares its databases again"""
+    c = old_server(cluster)
+    prepare_by_hand(c, TAKE_OVER)
+    answer(c, 1, TAKE_OVER + " --yes")
+    undo(c)
+    with single_server(c, has_winbindd=True):
+        c.sh(1, "wbinfo --sid-to-gid S-1-5-4")
+        password_set(c, "intern", password="newer")
+    prepare_by_hand(c, TAKE_OVER)
+    text = answer(c, 1, TAKE_OVER + " --yes", 1)["error"]["text"]
+    assert "such as intern" in text and "without --take-over" not in text
+    answer(c, 1, TAKE_OVER.replace("--take-over", "--share office=/clusterfs/share --yes"))
+    assert "database-left-behind" in c.run(1, "cotdb check").stdout

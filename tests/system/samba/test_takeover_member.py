@@ -6,6 +6,7 @@ import re
 import pytest
 
 from directory import DOMAIN, REALM
+from harness import build
 from members import LATER, LOCAL_USER, TOP, USERS, Member, Members, expect_same
 from setting_up import SETUP, TAKE_OVER, answer, expect_no_finding, killed_after_one_change, prepare_by_hand, \
     refuses, smbd, ssh_allow, undo
@@ -43,12 +44,16 @@ def expect_stranger(answers):
     ("tdb", 1, "FILES"), pytest.param("tdb2", 2, None, marks=LONG), pytest.param("autorid", 3, "FILES", marks=LONG),
     pytest.param("rid", 4, "OLD", marks=LONG), pytest.param("ad", 5, "FILES", marks=LONG)])
 def test_there_and_back(backend, seed, name):
+    if name is None:
+        build.packages("sshd")      # a node may miss what is installed after its start
     with Members(2, *BARE) as c:
-        server = Member(c, backend, seed, name)
+        server = Member(c, backend, seed, name, "kerberos method = secrets and keytab\n" if name is None else "")
+        keytab = c.sh(1, "cat /etc/krb5.keytab | cksum")
         before = served(server)
         command = TAKE_OVER if name == "FILES" else f"{TAKE_OVER} {JOIN}"
         if name != "FILES":
             refuses(c, TAKE_OVER, "needs a machine account of its own; add --join")
+        if name is None:
             ssh_allow(c)
         else:
             prepare_by_hand(c, command)
@@ -68,6 +73,7 @@ def test_there_and_back(backend, seed, name):
 
         # The domain accepts the previous password, too
         c.sh(2, "wbinfo --change-secret && wbinfo --change-secret")
+        assert c.sh(1, "wbinfo --change-secret >/dev/null; cat /etc/krb5.keytab | cksum") == keytab
         done = undo(c)
         assert "WARNING" not in str(done["plan"]) and "does not accept" not in str(done["notes"])
         assert c.sh(1, "ls /etc/samba | grep before || :") == "", "it has its old smb.conf"
@@ -108,6 +114,7 @@ def test_interrupted_after_each_step(name):
             pytest.fail("setup does not come to an end")
         assert any("cotdb:copied" in kind for kind in kinds) and ("net ads join" in kinds) == (name != "FILES")
         expect_same(before, server.answers(1, name="FILES"))
+        assert addresses_of(c, "files") == set(smbd.ADDRESSES)
 
 
 @LONG
@@ -127,6 +134,7 @@ def test_what_a_member_is_refused():
         advice_helps("netbios aliases = SCANS", "belongs to the old machine account", "d", renamed)
         advice_helps(f"idmap config {DOMAIN} : backend = nss", "cannot tell that each node gives", "d")
         advice_helps("idmap config * : script = /bin/true", "cannot tell that each node gives", "d")
+        advice_helps("idmap:script = /bin/true", "cannot tell that each node gives", "d")
         advice_helps("idmap config * : range =", "do not get their ids from winbindd", "d")
         refuses(c, TAKE_OVER.replace("FILES", c.name(1).split(".")[0]), "cannot have a node's own name")
         refuses(c, f"{TAKE_OVER} --join other.test", f"is a member of {REALM}; give --join that domain")
@@ -191,3 +199,11 @@ def test_a_second_take_over():
         c.sh(1, "crm -w resource stop c_smbd && crm -F configure delete c_smbd p_smbd", 200)
         answer(c, 1, TAKE_OVER + " --yes")
         expect_same(newer, server.answers(1, users))
+
+        # ... also for an undo while setup holds the smbd that it brings back
+        c.sh(1, "crm -w resource stop c_smbd && crm -F configure delete c_smbd p_smbd", 200)
+        while "cibadmin" not in killed_after_one_change(c, TAKE_OVER):
+            pass
+        assert "copy the users" in str(undo(c)["plan"])
+        with server.alone():
+            expect_same(newer, server.answers(1, users))

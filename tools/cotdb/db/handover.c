@@ -3,9 +3,11 @@
  * handover.c: what a database has after it has moved from a single server into a cluster, or back (handover.h).
  *
  * It has exactly the records of the side that has served last, so that a deleted user or a revoked privilege stays gone.
- * There are two exceptions:
+ * There are three exceptions:
  *
  * - Of two counters the higher one counts. Files may have any id that either side has given out.
+ * - If a cluster has begun without the old server's id mappings, it may have given out the gids of the local groups
+ *   again. Such mappings are dropped, and those of the old server stay unless they are contradicted.
  * - Secrets are added to those that are there. The machine account, with the SIDs, belongs to one name, so it moves only
  *   to a server of that name. It moves as a whole, and never over a newer password of the same account.
  */
@@ -21,11 +23,14 @@
 struct walk {
 	enum db_kind kind;
 	bool moves_account;
+	const struct handover *h;
+	uint32_t *gids; /* of h->groups, sorted */
+	size_t n_gids;
 	struct content result;
 };
 
-/* Samba stores it little endian (dbwrap_store_uint32_bystring()) */
-static uint32_t counter_of(const struct content_record *r)
+/* A counter, or a group's gid. Samba stores them little endian (dbwrap_store_uint32_bystring(), tdb_pack()). */
+static uint32_t number_of(const struct content_record *r)
 {
 	struct cursor c = cursor_of(r->value.p, r->value.len);
 	uint32_t n;
@@ -33,19 +38,80 @@ static uint32_t counter_of(const struct content_record *r)
 	return cursor_le32(&c, &n) ? 0 : n;
 }
 
+/* ---- id mappings that were made apart ---- */
+
+static int gid_order(const void *a, const void *b)
+{
+	const uint32_t x = *(const uint32_t *)a, y = *(const uint32_t *)b;
+
+	return (x > y) - (x < y);
+}
+
+static void gids_read(struct walk *w)
+{
+	const struct content *groups = w->h->groups;
+
+	if ((w->gids = calloc(groups->n + 1, sizeof(*w->gids))) == NULL)
+		abort();
+	for (size_t i = 0; i < groups->n; i++)
+		if (meaning_role(KIND_GROUPS, groups->record[i].key) == ROLE_GROUP)
+			w->gids[w->n_gids++] = number_of(&groups->record[i]);
+	qsort(w->gids, w->n_gids, sizeof(*w->gids), gid_order);
+}
+
+/* Whether the record is one half of a mapping whose gid belongs to a group with another SID */
+static bool has_gid_of_group(const struct walk *w, const struct content_record *r)
+{
+	const bool is_id = meaning_role(w->kind, r->key) == ROLE_ID;
+	char id[32], sid[MEANING_NAME_SIZE], key[2 * MEANING_NAME_SIZE];
+	const struct content_record *own;
+	uint32_t gid;
+
+	meaning_text(is_id ? r->key : r->value, id, sizeof(id));
+	meaning_text(is_id ? r->value : r->key, sid, sizeof(sid));
+	if (strncmp(id, "GID ", strlen("GID ")) != 0)
+		return false;
+	gid = (uint32_t)strtoul(id + strlen("GID "), NULL, 10);
+	(void)snprintf(key, sizeof(key), "UNIXGROUP/%s", sid);
+	own = content_find(w->h->groups, slice_of(key, strlen(key) + 1));
+	return bsearch(&gid, w->gids, w->n_gids, sizeof(gid), gid_order) != NULL &&
+	       (own == NULL || number_of(own) != gid);
+}
+
+/* The value of each half of a mapping is the key of the other. The ids of idmap_autorid depend on its ranges, so none of
+ * those stays. */
+static const struct content_record *mapping_choose(const struct walk *w,
+						   const struct content_record *from,
+						   const struct content_record *into)
+{
+	const struct content_record *rival;
+
+	if (from != NULL && !has_gid_of_group(w, from))
+		return from;
+	if (into == NULL || w->kind != KIND_IDMAP || has_gid_of_group(w, into))
+		return NULL;
+	rival = content_find(w->h->from, into->value);
+	return rival == NULL || has_gid_of_group(w, rival) ? into : NULL;
+}
+
+/* ---- all records ---- */
+
 /* Which of the two records with one key counts. Either may be NULL, and so may the result. */
 static const struct content_record *record_choose(const struct walk *w,
 						  const struct content_record *from,
 						  const struct content_record *into)
 {
 	const struct slice key = from != NULL ? from->key : into->key;
+	const enum meaning_role role = meaning_role(w->kind, key);
 
 	if (w->kind == KIND_SECRETS && account_has_key(key))
 		return w->moves_account ? from : into;
 	if (w->kind == KIND_SECRETS)
 		return from != NULL ? from : into;
-	if (into != NULL && meaning_role(w->kind, key) == ROLE_COUNTER &&
-	    (from == NULL || counter_of(into) > counter_of(from)))
+	if (w->gids != NULL && (role == ROLE_SID || role == ROLE_ID))
+		return mapping_choose(w, from, into);
+	if (into != NULL && role == ROLE_COUNTER &&
+	    (from == NULL || number_of(into) > number_of(from)))
 		return into;
 	return from;
 }
@@ -53,9 +119,11 @@ static const struct content_record *record_choose(const struct walk *w,
 struct content handover_result(const struct handover *h)
 {
 	const struct content *from = h->from, *into = h->into;
-	struct walk w = { .kind = kind_expected(h->database) };
+	struct walk w = { .kind = kind_expected(h->database), .h = h };
 	size_t i = 0, k = 0;
 
+	if (h->groups != NULL)
+		gids_read(&w);
 	w.moves_account =
 	    w.kind == KIND_SECRETS && h->moves_account && account_may_replace(from, into);
 	w.result.size = from->n + into->n + 1;
@@ -73,6 +141,7 @@ struct content handover_result(const struct handover *h)
 		if (chosen != NULL)
 			w.result.record[w.result.n++] = *chosen;
 	}
+	free(w.gids);
 	return w.result;
 }
 
@@ -109,14 +178,13 @@ static void loss_count(void *arg, const struct content_change *change)
 		       m.name[0] != '\0' ? " " : "", m.name);
 }
 
-struct handover_loss handover_loss(const struct handover *h)
+struct handover_loss handover_loss(const char *database, const struct content *side,
+				   const struct content *result)
 {
-	struct count c = { .kind = kind_expected(h->database) };
-	struct content result = handover_result(h);
+	struct count c = { .kind = kind_expected(database) };
 
 	if (c.kind != KIND_SECRETS)
-		content_compare(h->into, &result, loss_count, &c);
-	free(result.record);
+		content_compare(side, result, loss_count, &c);
 	return c.loss;
 }
 
@@ -125,13 +193,14 @@ bool handover_is_idmap(const char *database)
 	return kind_is_idmap(kind_expected(database));
 }
 
-bool handover_is_grant(const char *database, struct slice key)
+bool handover_tells_servers_apart(const char *database, struct slice key)
 {
-	static const char privilege[] = "PRIV_S-1-5-21-";
 	const enum db_kind kind = kind_expected(database);
+	const char *prefix = kind == KIND_POLICY    ? "PRIV_S-1-5-21-"
+			     : kind == KIND_SECRETS ? "SECRETS/MACHINE_LAST_CHANGE_TIME/"
+						    : NULL;
 
-	if (kind == KIND_POLICY)
-		return key.len > strlen(privilege) &&
-		       memcmp(key.p, privilege, strlen(privilege)) == 0;
+	if (prefix != NULL)
+		return key.len > strlen(prefix) && memcmp(key.p, prefix, strlen(prefix)) == 0;
 	return kind_is_idmap(kind) && meaning_role(kind, key) == ROLE_SID;
 }
