@@ -188,7 +188,7 @@ def test_a_second_take_over():
             before = server.answers(1, users)
         text = answer(c, 1, TAKE_OVER + " --yes", 1)["error"]["text"]
         assert "group_mapping.tdb has records from an earlier setup" in text and not c.sh(1, "ss -Htln sport = :445")
-        c.sh(1, "cotdb db backup /run/earlier.tar && " + re.search("ctdb wipedb [^,]*", text)[0])
+        c.sh(1, "cotdb db backup /run/earlier.tar && " + re.search(r"ctdb wipedb \w+\.tdb", text)[0])
         answer(c, 1, TAKE_OVER + " --yes")
         expect_same(before, server.answers(1, users))
 
