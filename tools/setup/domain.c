@@ -103,11 +103,10 @@ static bool workgroup_find(struct setup *s)
 
 bool domain_accepts(const char *conf)
 {
-	char *failure =
-	    command_try(WORDS("net", "ads", "testjoin", "-P", "--configfile", conf), NULL, NULL);
-	const bool is_member = failure == NULL;
+	char *answer = command_output(WORDS("net", "ads", "testjoin", "-P", "--configfile", conf));
+	const bool is_member = answer != NULL;
 
-	free(failure);
+	free(answer);
 	return is_member;
 }
 

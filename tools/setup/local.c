@@ -243,7 +243,7 @@ int local_prepare(struct setup *s)
 	for (size_t i = 0; code == 0 && i < s->services.n; i++)
 		code = command_change(
 		    s, WORDS("systemctl", "disable", "--now", s->services.text[i]), NULL);
-	texts_free(&s->services);
+	texts_free(&s->services); /* a daemon that is still running is none of theirs */
 	if (code != 0 || !s->writes_conf)
 		return code;
 	if ((code = undo_server_prepare(s)) != 0)

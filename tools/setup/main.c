@@ -80,8 +80,8 @@ static void setup_plan(struct setup *s)
 	has_ground &= step_take(s, ground_check) && (s->n_shares > 0 || s->stage != SETUP_NEW);
 	takeover_machine_plan(s);
 	local_plan(s);
-	if (s->old.conf.n_sections > 0 && s->stage != SETUP_DONE)
-		old_server_running_check(s, &s->old.all.conf);
+	if (s->may_be_old_server && s->stage != SETUP_DONE)
+		old_server_running_check(s);
 	if (!s->is_local)
 		unfinished_find(s);
 	domain_plan(s);
@@ -110,6 +110,7 @@ static int samba_check(struct setup *s)
 {
 	struct cib *cib;
 	int code = pacemaker_fetch(s, &cib);
+	char *all;
 
 	if (code != 0)
 		return code;
@@ -132,8 +133,11 @@ static int samba_check(struct setup *s)
 		registry_live_check(s);
 	if (s->refusals.n == 0)
 		return 0;
-	return tool_fail(s->t, TOOL_EXIT_FAILED, "%s. Samba's databases are unchanged%s",
-			 s->refusals.text[0], s->holds_smbd ? ", and smbd stays stopped" : "");
+	all = texts_join(&s->refusals, ". Also, ");
+	code = tool_fail(s->t, TOOL_EXIT_FAILED, "%s. Samba's databases are unchanged%s", all,
+			 s->holds_smbd ? ", and smbd stays stopped" : "");
+	free(all);
+	return code;
 }
 
 /* The steps that need cotdb. An old server's share permissions come before its shares, which must never be served

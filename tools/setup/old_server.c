@@ -86,7 +86,7 @@ static pid_t daemon_pid(const struct smb_conf *conf, const char *name)
 
 /* What a daemon stored after the copy would be lost, and the cluster would give those ids out again. samba-dcerpcd is
  * started by either of the others, and outlives them unless systemd ends it. */
-void old_server_running_check(struct setup *s, const struct smb_conf *conf)
+static void daemons_check(struct setup *s, const struct smb_conf *conf)
 {
 	const bool stops_smbd = texts_have(&s->services, "smbd") || texts_have(&s->services, "smb");
 	const bool stops_winbindd = texts_have(&s->services, "winbind");
@@ -102,11 +102,23 @@ void old_server_running_check(struct setup *s, const struct smb_conf *conf)
 
 		if (pid != 0 && !daemons[i].is_stopped)
 			texts_add(
-			    s->is_dry ? &s->notes : &s->refusals,
+			    s->is_dry && !s->is_local ? &s->notes : &s->refusals,
 			    "the old %s is running on %s as process %ld, and setup cannot stop it "
 			    "through systemd; stop it first",
 			    daemons[i].name, s->node, (long)pid);
 	}
+}
+
+void old_server_running_check(struct setup *s)
+{
+	struct samba_config loaded = { .log = NULL };
+
+	if (s->old.conf.n_sections > 0)
+		daemons_check(s, &s->old.all.conf);
+	else if (s->is_local && access(local_old_conf(), F_OK) == 0 &&
+		 samba_load(&loaded, local_old_conf(), SAMBA_ALL, command_query_ms()))
+		daemons_check(s, &loaded.conf);
+	samba_config_free(&loaded);
 }
 
 /* ---- two nodes that are one server ---- */
@@ -232,12 +244,11 @@ void old_server_compare(struct setup *s, const char *node, const char *digest)
 		    "%s and %s are one old server: they have the same smb.conf, SID and users",
 		    s->node, node);
 	else if (s->t->option[TOOL_OPTION_old_server] != NULL)
-		texts_add(
-		    &s->plan,
-		    "give up the old server of %s, which differs in its %s. It gets the "
-		    "cluster's users and ids, also after --undo, so its own files may get other "
-		    "owners",
-		    node, all);
+		texts_add(&s->plan,
+			  "give up the old server of %s, which differs in its %s. That node gets "
+			  "the cluster's users and ids, so files on its own disks may get other "
+			  "owners",
+			  node, all);
 	else
 		setup_refuse(
 		    s,

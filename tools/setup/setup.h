@@ -262,8 +262,8 @@ int local_restore(struct setup *s, const char *text, const char *old_path);
 void old_server_free(struct old_server *old);
 /* Whether ctdbd or a single server has something here that a new cluster would hide */
 void old_server_check(struct setup *s);
-/* Refuses a daemon of that server that is running, unless setup stops it through systemd */
-void old_server_running_check(struct setup *s, const struct smb_conf *conf);
+/* Refuses a daemon of this node's old server that is running, unless setup stops it through systemd */
+void old_server_running_check(struct setup *s);
 /* Adds what its databases name to a scope of accounts. False: they cannot be read. */
 bool old_server_scope_add(const struct smb_conf *conf, json *scope);
 /* Whether it has users, a domain, or shares that an admin has made */

@@ -251,16 +251,16 @@ static void server_take(struct setup *s, const char *path)
 		    path, s->old.conf.n_sections - 1, SETUP_MOST);
 		return;
 	}
+	s->takeover.is_member = is_member(s);
+	s->takeover.has_new_name =
+	    is_member(s) &&
+	    !name_equal(smb_conf_text(&s->old.all.conf, 0, "netbios name", ""), s->name);
 	is_usable = is_single_server(s);
 	is_usable &= encoding_check(s, path);
 	takeover_shares_read(s);
 	s->takeover.is_conf_usable = is_usable && s->n_shares > 0;
 	obstacles_refuse(s, &s->old.all);
 	usershares_find(s, &s->old.all.conf);
-	s->takeover.is_member = is_member(s);
-	s->takeover.has_new_name =
-	    is_member(s) &&
-	    !name_equal(smb_conf_text(&s->old.all.conf, 0, "netbios name", ""), s->name);
 	if (s->stage != SETUP_DONE) {
 		old_files_plan(s);
 		(is_member(s) ? takeover_member_plan : winbindd_takeover_plan)(s);

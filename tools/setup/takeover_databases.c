@@ -89,13 +89,13 @@ static void loss_refuse(struct setup *s, const char *name, const struct handover
 		setup_refuse(s,
 			     "the cluster's %s has records from an earlier setup that the old "
 			     "server lacks or contradicts (%zu, such as: %s); to give them up, "
-			     "save them with cotdb db backup and run ctdb wipedb %s%s",
+			     "save them with cotdb db backup FILE and run ctdb wipedb %s%s",
 			     name, loss->n, loss->example, name, takeover_alternative(s));
 }
 
 void takeover_databases_check(struct setup *s)
 {
-	old_server_running_check(s, &s->old.all.conf);
+	old_server_running_check(s);
 	for (size_t i = 0; i < OLD_COPIED_N; i++) {
 		const char *name = old_copied_name(i);
 		struct pair p;

@@ -147,22 +147,44 @@ static char *local_homes_explain(const struct setup *s, json *found)
 	return text;
 }
 
+/* Sets top to the directory below which winbindd puts the homes of a member's domain users, who are not in its passdb
+ * (winbindd/wb_queryuser.c). Returns the mount point of its filesystem; NULL: that is local. */
+static const char *domain_homes_place(const struct setup *s, char top[PATH_MAX])
+{
+	const char *template = smb_conf_text(&s->old.all.conf, 0, "template homedir", "");
+	char *slash;
+
+	if (!smb_text_expand(template, NULL, top) && (slash = strrchr(top, '/')) != NULL)
+		slash[slash == top] = '\0';
+	return top[0] == '/' ? storage_mount_point(s, top) : NULL;
+}
+
 /* Sets path to the mount point of the homes' filesystem. Returns NULL, or why there is none, for the caller to free(). */
 static char *homes_place(struct setup *s, size_t section, char path[PATH_MAX])
 {
 	json *found = command_json(homes_print, &(struct homes){ .s = s, .section = section });
 	struct lh_entry *first = first_member(field(found, "mounts"));
 	const char *mount = first != NULL ? member_name(first) : storage_mount_point(s, "/home");
-	char *why = NULL;
+	bool is_spread = first != NULL && first->next != NULL;
+	char *why = NULL, top[PATH_MAX];
 
+	if (s->takeover.is_member) {
+		mount = domain_homes_place(s, top);
+		is_spread |= first != NULL && !is_same(mount, member_name(first));
+	}
 	if (found == NULL)
 		why = text_copy(
 		    "the users' homes cannot be examined; see whether pdbedit -L and getent work");
+	else if (s->takeover.is_member && mount == NULL)
+		why = text_format(
+		    "the homes of the domain's users are in %s, which is local; copy them "
+		    "to the cluster filesystem, and correct \"template homedir\"",
+		    top);
 	else if (field(found, "example") != NULL)
 		why = local_homes_explain(s, found);
 	else if (mount == NULL)
 		why = text_copy("no user has a home on the cluster filesystem, and /home is local");
-	else if (first != NULL && first->next != NULL)
+	else if (is_spread)
 		why = text_copy("the homes are on several filesystems; add it later with net conf");
 	else
 		(void)snprintf(path, PATH_MAX, "%s", mount);

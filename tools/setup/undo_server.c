@@ -26,6 +26,7 @@
 #include "lib/monotonic.h"
 #include "lib/shell_word.h"
 #include "tools/cotdb/health/picture.h"
+#include "tools/smb_conf/obstacles.h"
 
 #define ATTRIBUTE "cotdb-setup-undo"
 #define OUTDATED  "outdated"
@@ -254,6 +255,7 @@ int undo_server_forget(struct setup *s)
 
 struct copy {
 	struct replicas replicas;
+	bool is_unwanted;  /* this node goes back as it was */
 	char *conf;	   /* NULL: the old one */
 	struct texts lost; /* what is not carried back */
 };
@@ -272,6 +274,23 @@ static int registry_fill(const char *path, void *registry)
 	return replica_write(registry, path);
 }
 
+/* A node that was only a member of the domain, under a name of its own, has not become the cluster */
+static bool is_bystander(const struct setup *s, const struct smb_conf *cluster)
+{
+	const struct smb_conf *old = &s->old.all.conf;
+	const char *cluster_sid = smb_conf_text(cluster, 0, SMB_SID_SETTING, NULL);
+	char *sid;
+	bool is_other;
+
+	if (cluster_sid == NULL || smb_conf_text(old, 0, "realm", "")[0] == '\0' ||
+	    samba_own_share(old) != NULL || undo_conf_has_same(s, cluster, "netbios name"))
+		return false;
+	sid = sid_of(SMB_CONF_BEFORE);
+	is_other = sid != NULL && strcmp(sid, cluster_sid) != 0;
+	free(sid);
+	return is_other;
+}
+
 static void copy_read(struct setup *s, const char *directory, struct copy *c)
 {
 	struct content registry;
@@ -285,7 +304,9 @@ static void copy_read(struct setup *s, const char *directory, struct copy *c)
 	    !samba_load_with_registry(&c->replicas.cluster, SMB_CONF_PATH, registry_fill, &registry,
 				      command_change_ms()))
 		failure = text_copy(c->replicas.cluster.failure);
-	if (failure == NULL) {
+	if (failure == NULL && is_bystander(s, &c->replicas.cluster.conf)) {
+		c->is_unwanted = true;
+	} else if (failure == NULL) {
 		s->undo.is_same_member =
 		    undo_conf_has_same(s, &c->replicas.cluster.conf, "realm") &&
 		    undo_conf_has_same(s, &c->replicas.cluster.conf, "netbios name");
@@ -354,6 +375,22 @@ static void own_status_read(struct setup *s)
 	free(text);
 }
 
+static void copy_plan(struct setup *s, const struct copy *c)
+{
+	texts_add(
+	    &s->plan,
+	    "%s: copy the users, passwords, groups, id mappings and share permissions back to "
+	    "its server%s, and keep the files that this replaces as *.before-undo",
+	    s->node, s->undo.is_same_member ? ", with the machine account" : "");
+	replicas_warn(s, &c->replicas);
+	texts_add(&s->plan, "%s: %s", s->node,
+		  c->conf != NULL
+		      ? "write a smb.conf with the cluster's settings and shares"
+		      : "restore smb.conf, which has the cluster's settings and shares");
+	for (size_t i = 0; i < c->lost.n; i++)
+		texts_add(&s->plan, "%s: %s", s->node, c->lost.text[i]);
+}
+
 /* A cluster that has served is held again while setup brings back its resources */
 static bool is_held_for_repair(const struct setup *s)
 {
@@ -403,17 +440,11 @@ void undo_server_plan(struct setup *s)
 		return;
 	}
 	copy_read(s, directory, &c);
-	texts_add(
-	    &s->plan,
-	    "%s: copy the users, passwords, groups, id mappings and share permissions back to "
-	    "its server%s, and keep the files that this replaces as *.before-undo",
-	    s->node, s->undo.is_same_member ? ", with the machine account" : "");
-	replicas_warn(s, &c.replicas);
-	texts_add(&s->plan, "%s: %s", s->node,
-		  c.conf != NULL ? "write a smb.conf with the cluster's settings and shares"
-				 : "restore smb.conf, which has the cluster's settings and shares");
-	for (size_t i = 0; i < c.lost.n; i++)
-		texts_add(&s->plan, "%s: %s", s->node, c.lost.text[i]);
+	if (c.is_unwanted)
+		texts_add(&s->plan, "%s: restore smb.conf; it has its own account and ids again",
+			  s->node);
+	else
+		copy_plan(s, &c);
 	copy_free(&c);
 }
 
@@ -467,8 +498,9 @@ static void membership_note(struct setup *s, const struct copy *c)
 		return;
 	if (!domain_accepts(SMB_CONF_PATH))
 		texts_add(&s->notes,
-			  "%s does not accept the machine account of %s; if a controller can be "
-			  "reached, run net ads join there.",
+			  "No controller of %s has confirmed the machine account of %s. When one "
+			  "can be reached, run net ads testjoin -P there, and join again only if "
+			  "that fails.",
 			  realm, s->node);
 	host = dns_name[0] != '\0' ? text_copy(dns_name) : text_format("%s.%s", name, realm);
 	if (s->undo.is_same_member)
@@ -494,6 +526,8 @@ static int copy_back(struct setup *s, const char *attribute)
 	copy_read(s, strchr(attribute, '/'), &c);
 	if (s->refusals.n > 0)
 		code = tool_fail(s->t, TOOL_EXIT_FAILED, "%s", s->refusals.text[0]);
+	else if (c.is_unwanted)
+		code = local_restore(s, NULL, NULL);
 	else if ((code = databases_hand_back(s, &c, attribute)) == 0 &&
 		 (code = sid_hand_back(s, &c)) == 0 && (code = local_restore(s, c.conf, kept)) == 0)
 		membership_note(s, &c);

@@ -1,16 +1,21 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`cotdb setup --take-over` of a domain member: each user keeps their ids and rights, there and back."""
 # reads: tests/system/samba/member_client.py tests/system/samba/same_access.py
+# reads verbatim: doc/takeover.md doc/by-hand.md
 import re
+import sys
 
 import pytest
 
-from directory import DOMAIN, REALM
-from harness import build
+from directory import DOMAIN, PASSWORD, REALM
+from harness import SOURCE, build
 from members import LATER, LOCAL_USER, TOP, USERS, Member, Members, expect_same
 from setting_up import SETUP, TAKE_OVER, answer, expect_no_finding, killed_after_one_change, prepare_by_hand, \
-    refuses, smbd, ssh_allow, undo
+    refuses, single_server, smbclient, smbd, ssh_allow, undo, write
 from test_setup_domain import BARE, JOIN, expect_member
+
+sys.path.append(SOURCE + "/tests/system/docs")
+import page     # noqa: E402
 
 LONG = pytest.mark.long
 
@@ -75,7 +80,7 @@ def test_there_and_back(backend, seed, name):
         c.sh(2, "wbinfo --change-secret && wbinfo --change-secret")
         assert c.sh(1, "wbinfo --change-secret >/dev/null; cat /etc/krb5.keytab | cksum") == keytab
         done = undo(c)
-        assert "WARNING" not in str(done["plan"]) and "does not accept" not in str(done["notes"])
+        assert "WARNING" not in str(done["plan"]) and "No controller" not in str(done["notes"])
         assert c.sh(1, "ls /etc/samba | grep before || :") == "", "it has its old smb.conf"
         with server.alone():
             second = server.answers(1, LATER[1:])
@@ -207,3 +212,57 @@ def test_a_second_take_over():
         assert "copy the users" in str(undo(c)["plan"])
         with server.alone():
             expect_same(newer, server.answers(1, users))
+
+
+@LONG
+@pytest.mark.seconds(900)
+def test_homes_and_a_node_that_is_a_member_too():
+    build.packages("sshd")
+    with Members(2, *BARE) as c:
+        server = Member(c, "tdb", 10, settings="template homedir = /var/lib/home/%U\n")
+        c.sh(1, "printf '[homes]\\nvalid users = %%S, %%D%%w%%S\\nread only = no\\n' >>/etc/samba/smb.conf")
+        with server.alone():
+            c.sh(1, f"install -d -m 700 -o '{DOMAIN}\\anna' /var/lib/home/anna && echo hers >/var/lib/home/anna/file")
+        write(c, f"[global]\nworkgroup = {DOMAIN}\nrealm = {REALM}\nsecurity = ads\n"
+              "idmap config * : range = 500000-599999\n", k=2)
+        c.sh(2, f"net ads join -U Administrator%{PASSWORD} --no-dns-updates")
+        ssh_allow(c)
+        command = f"{TAKE_OVER} --old-server {c.name(1)}"
+        own = f"cat /etc/samba/smb.conf; net getlocalsid; net ads testjoin -P; id -u '{DOMAIN}\\bert'"
+        with single_server(c, 2, has_winbindd=True):
+            before = c.sh(2, own)
+            refuses(c, command, f"the old winbindd is running on {c.name(2)}")
+
+        assert re.search(r'\[homes\] is not taken over: .* in /var/lib/home, .*correct "template homedir"',
+                         "\n".join(answer(c, 1, command + " --dry-run")["plan"]))
+        c.sh(1, "cp -a /var/lib/home /clusterfs/ && sed -i s,/var/lib/home,/clusterfs/home, /etc/samba/smb.conf")
+        assert answer(c, 1, command + " --yes")["health"]["code"] == 0
+        for k in 1, 2:
+            assert "hers" in smbclient(c, c.address(k), "get file -", "anna", f"{DOMAIN}/anna%{PASSWORD}").stdout
+            assert server.ids(k, "bert")[0] < 500000
+        undo(c)
+        with single_server(c, 2, has_winbindd=True):
+            assert c.sh(2, own) == before
+
+
+@LONG
+@pytest.mark.seconds(900)
+def test_the_manuals_steps_by_hand():
+    with Members(2, *BARE) as c:
+        server = Member(c, "tdb", 11)
+        before = served(server)
+        conf = c.sh(1, "cat /etc/samba/smb.conf") + \
+            "[global]\nclustering = yes\nvfs objects = acl_xattr fileid\nfileid:algorithm = fsname\n"
+        for k in 1, 2:
+            write(c, conf, k=k)
+        resources = page.blocks(page.sections("doc/by-hand.md")["The resources by hand"])[0]
+        of_cotdb, of_smbd, _ = "\n".join(resources).split("\n\n")
+        copy, = page.blocks(page.sections("doc/takeover.md")["Servers that setup does not take over"])
+        write(c, "\n".join(copy), "/run/copy")
+        c.sh(1, f"set -e\n{of_cotdb}\ncrm_resource --wait; cotdb recovery --wait 2min; bash -e /run/copy", 280)
+        for k in 1, 2:
+            c.sh(k, "net cache flush")
+        c.sh(1, of_smbd.replace("ocf:cotdb:smbd", "ocf:cotdb:smbd params winbindd=true") + "\ncrm_resource --wait", 280)
+        for k in 2, 1:
+            c.sh(k, "cotdb wait-serving", 200)
+            expect_same(before, server.answers(k))

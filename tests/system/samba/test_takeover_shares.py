@@ -145,7 +145,6 @@ def test_copy_keeps_windows_acls(cluster):
     command, = [line for block in page.blocks(page.read("doc/takeover.md")) for line in block if "rsync" in line]
     c.sh(1, command)
     assert warnings(c) == []
-    c.sh(1, "kill $(cat /run/samba/samba-dcerpcd.pid)")     # smbcacls has started it, and there is no systemd
     c.wait("its workers have ended", lambda: c.fails(1, "pidof samba-dcerpcd rpcd_lsad rpcd_classic"), 30, 0.2)
     answer(c, 1, TAKE_OVER + " --yes")
     assert readers(c, smbd.ADDRESSES[0], "office", "payroll/file") == ["anna"]
