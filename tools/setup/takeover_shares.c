@@ -148,7 +148,7 @@ static char *local_homes_explain(const struct setup *s, json *found)
 }
 
 /* Sets top to the directory below which winbindd puts the homes of a member's domain users, who are not in its passdb
- * (winbindd/wb_queryuser.c). Returns the mount point of its filesystem; NULL: that is local. */
+ * (source3/winbindd/wb_queryuser.c). Returns the mount point of its filesystem; NULL: that is local. */
 static const char *domain_homes_place(const struct setup *s, char top[PATH_MAX])
 {
 	const char *template = smb_conf_text(&s->old.all.conf, 0, "template homedir", "");
