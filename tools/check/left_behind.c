@@ -147,18 +147,19 @@ static void ids_compare(const struct old_file *o, struct verdict *v)
 	content_free(&live.groups);
 }
 
-/* Only those of the shares that the cluster has. Every release's take-over has copied them. */
+/* Only those of the shares that the cluster has, or all if it has none yet. Every release's take-over has copied them. */
 static void shares_compare(const struct old_file *o, struct verdict *v)
 {
 	struct samba_index shares = samba_index_make(o->s->conf);
 	struct content old = { .n = 0 }, live = { .n = 0 };
+	const bool has_shares = o->s->conf->n_sections > 1;
 	bool is_read = false;
 
 	(void)old_read(&old, o->path, v);
 	for (size_t i = 0; i < old.n && v->unknown[0] == '\0'; i++) {
 		const char *name = old_share_name(&old.record[i]);
 
-		if (name == NULL || samba_index_find(&shares, name) == 0)
+		if (name == NULL || (has_shares && samba_index_find(&shares, name) == 0))
 			continue;
 		is_read = is_read || live_read(o->s, &live, o->live->name, v);
 		if (is_read)
@@ -203,18 +204,21 @@ static char *difference_fix(const struct old_file *o, const struct old_differenc
 	    text_format("%s%s%s", cib_word(o->path).text, o->live != o->db ? " --database " : "",
 			o->live != o->db ? o->live->name : "");
 	const bool has_ids = o->db->backend != NULL;
-	char *fix;
+	char *step, *fix;
 
 	if (d->lacking > 0)
-		fix = text_format("if the old server's %s are still in use, add what is lacking: "
-				  "cotdb db restore %s --missing%s; then check again",
-				  has_ids ? "files" : "shares", file,
-				  has_ids ? "; on every node: net cache flush" : "");
+		step = text_format("if the old server's %s are still in use, add what is lacking: "
+				   "cotdb db restore %s --missing%s; then check again",
+				   has_ids ? "files" : "shares", file,
+				   has_ids ? "; on every node: net cache flush" : "");
 	else
-		fix = text_format(
+		step = text_format(
 		    "see what differs: cotdb db diff %s; %s, as doc/by-hand.md describes", file,
 		    has_ids ? "decide for each id by the files that have it"
 			    : "decide for each share which permissions are right");
+	fix =
+	    d->ids[0] != '\0' ? text_format("contradicted: %s; %s", d->ids, step) : text_copy(step);
+	free(step);
 	free(file);
 	return fix;
 }

@@ -266,6 +266,29 @@ static void check_each(const struct cib *cib, const struct smbd_check *c, uint32
 	}
 }
 
+/* An old server's records have to be restored before smbd first starts, which is as soon as it has a resource */
+static void check_before_smbd(const struct cib *cib, const struct smbd_check *c, uint32_t nodeid,
+			      struct cib_findings *f)
+{
+	const struct cib_node *own = cib_node_of(cib, nodeid);
+	struct smb_conf conf = { .text = NULL };
+	char *log = NULL;
+	struct options o;
+
+	for (size_t i = 0; i < cib->n_primitives; i++)
+		if (cib_is_smbd(&cib->primitives[i]))
+			return;
+	if (cib_cotdb(cib) == NULL || access(SMBD, F_OK) != 0 || access(SMB_CONF_PATH, F_OK) != 0 ||
+	    (own != NULL && own->name != NULL && cib_keeps_cotdb_off(cib, own->name)))
+		return;
+	check_paths(cib, &o);
+	if (conf_read(c, SMB_CONF_PATH, &conf, &log, nodeid, f))
+		check_left_behind(&conf, SMB_CONF_PATH, o.text[OPTION_socket], c->timeout_ms,
+				  nodeid, f);
+	smb_conf_free(&conf);
+	free(log);
+}
+
 void check_smbd_after(const struct cib *cib, const struct testparm_run *run, json *build,
 		      uint32_t nodeid, struct cib_findings *f)
 {
@@ -284,5 +307,7 @@ void check_smbd(const struct cib *cib, bool reads_storage, unsigned int timeout_
 	};
 
 	check_each(cib, &c, nodeid, f);
+	if (reads_storage)
+		check_before_smbd(cib, &c, nodeid, f);
 	json_object_put(c.build);
 }

@@ -18,8 +18,8 @@ struct json_object;
 #define CHECK_SAMBA_MS 10000U /* testparm waits for the daemon if it reads the registry */
 
 /* Adds findings about each resource of smbd, as it runs and is configured on this node. reads_storage: also those for
- * which the cluster filesystem has to answer. Each program of Samba gets timeout_ms, and
- * the filesystem half of that. */
+ * which the cluster filesystem has to answer, and check_left_behind()'s even if smbd has no resource yet. Each program of
+ * Samba gets timeout_ms, and the filesystem half of that. */
 void check_smbd(const struct cib *cib, bool reads_storage, unsigned int timeout_ms, uint32_t nodeid,
 		struct cib_findings *f);
 /* What testparm has printed for the file at `path`, and its log; dump is "" if it has failed, path if it has not

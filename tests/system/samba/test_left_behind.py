@@ -115,11 +115,9 @@ def test_member_made_by_hand():
             c.sh(k, "net cache flush")
         c.sh(1, "sed -i.cluster '/clustering/d; s/netbios name.*/netbios name = OLD/' /etc/samba/smb.conf")
         c.join()
-        winbindd_start(c)
-        with single_server(c):
+        with single_server(c, has_winbindd=True):
             for user in "bob", "carol":
                 assert "NT_STATUS" not in run_as(user, 1, f"mkdir {user}; put {c.tmp}/private {user}/file")
-        winbindd_stop(c)
         c.sh(1, "mv /etc/samba/smb.conf.cluster /etc/samba/smb.conf")
         c.join()
         c.start_samba()
@@ -148,7 +146,8 @@ def test_member_made_by_hand():
 def test_taken_over_by_0_6(cluster, monkeypatch):
     """It copied the groups with their gids, which winbindd then gave to Everyone and Authenticated Users"""
     def readers():
-        return [(user, k) for user in ("payroll", "intern") for k in (1, 2) if "salaries" in smbclient(
+        # The intern is first: smbd checks access for the SID that a node has last cached for the gid
+        return [(user, k) for user in ("intern", "payroll") for k in (1, 2) if "salaries" in smbclient(
             c, f"10.77.0.{k}", "get finance/list -", "office", f"{user}%secret").stdout]
 
     new = release.new_release()
@@ -159,14 +158,15 @@ def test_taken_over_by_0_6(cluster, monkeypatch):
             printf 'passwd: files winbind\\ngroup: files winbind\\nhosts: files\\n' >/etc/nsswitch.conf""")
     write(c, RANGE.format("tdb", "90000-99999") + "[office]\npath = /clusterfs/share\n")
     password_set(c, "payroll", "intern")
-    winbindd_start(c)
-    c.sh(1, """set -e; for name in Administrators Users Guests; do net sam createbuiltingroup $name; done
-        net sam createlocalgroup finance; net sam addmem finance payroll; cd /clusterfs/share; chmod 755 .
+    winbindd_start(c)       # without smbd, so that finance gets the first gid, which the cluster will give to Everyone
+    c.sh(1, """set -e; net sam createlocalgroup finance; net sam addmem finance payroll
+        for name in Administrators Users Guests; do net sam createbuiltingroup $name; done
+        cd /clusterfs/share; chmod 755 .
         install -d -m 2770 -g "$(wbinfo -Y "$(wbinfo -n finance | cut -d' ' -f1)")" finance
         umask 007; echo salaries >finance/list; sharesec office --replace S-1-1-0:ALLOWED/0/READ""")
-    with single_server(c):
-        assert readers() == [("payroll", 1)]
     winbindd_stop(c)
+    with single_server(c, has_winbindd=True):
+        assert readers() == [("payroll", 1)]
     prepare_by_hand(c, TAKE_OVER)
     answer(c, 1, TAKE_OVER + " --yes")
     for k in 1, 2:
@@ -185,7 +185,7 @@ def test_taken_over_by_0_6(cluster, monkeypatch):
     fix(c, found)
     assert counts(findings(c)[IDMAP])[0] == 0
     for sid in re.findall(r"GID \d+ (\S+)", c.sh(1, "net idmap dump | grep '^GID 9000[0-3] '")):
-        c.sh(1, typed("delete")[0].replace("S-1-1-0", sid))
+        c.sh(1, typed("idmap delete")[0].replace("S-1-1-0", sid))
     c.sh(1, typed("restore")[0])
     for k in 1, 2:
         c.sh(k, typed("restore")[1])
@@ -205,7 +205,83 @@ def test_taken_over_by_0_6(cluster, monkeypatch):
     assert not findings(c)
 
 
+def test_builtin_group_has_the_gid(cluster):
+    def reads(gid):
+        c.sh(1, f"cd /clusterfs/{smbd.SHARE}; echo salaries >list; chown 0:{gid} list; chmod 640 list")
+        said = smbclient(c, "10.77.0.1", "get list -", smbd.SHARE, "intern%secret").stdout
+        assert "salaries" in said or "ACCESS_DENIED opening" in said
+        return "salaries" in said
+
+    def owners(dump, groups):
+        return dict(re.findall(r"^GID (\d+) (\S+)", dump, re.M)) | {
+            gid: sid for sid, gid in re.findall(r"SID +: (\S+)\s+Unix gid +: (\d+)", groups)}
+
+    def look_up():
+        said = [c.sh(1, line) for line in typed("touch")]
+        return owners(*said[1:3]), owners(*said[3:])
+
+    def users_gid():
+        return c.sh(1, "wbinfo -Y S-1-5-32-545").strip()
+
+    c = start(cluster)
+    groups = {"S-1-5-32-544": "Administrators", "S-1-5-32-545": "Users", "S-1-5-32-546": "Guests"}
+    c.sh(1, "".join(f"net groupmap delete sid={sid}; " for sid in groups) + "net cache flush")
+    c.sh(1, "useradd -M -N -u 2002 intern")
+    password_set(c, "intern")
+    old_mappings(c, *(f"GID {2000000 + i} {OF_DOMAIN}-{i}" for i in range(1, 20) if i != 2),
+                 "GID 2000000 S-1-1-0", "GROUP HWM 2000020")
+    c.sh(1, f"groupadd -g 2000002 old; {old('net groupmap add ntgroup=staff unixgroup=old type=local rid=3000')}")
+    c.sh(1, "groupdel old")
+    c.start_resource("c_smbd", wait=True)
+    smbclient(c, "10.77.0.1", "ls", smbd.SHARE, "intern%secret")
+    c.sh(1, "net sam addmem 'BUILTIN\\Users' intern")
+    gid = users_gid()
+    assert reads(gid)
+
+    said = fix(c, findings(c)[IDMAP])
+    assert f"its GID {gid} now belongs to S-1-5-32-545" in said
+    assert "GID 2000002" not in said, "the manual says that the restore omits local groups"
+    found, (before, now) = findings(c)[IDMAP], look_up()
+    named = re.findall(r"GID (\d+)", found["cure"])
+    assert {gid, "2000000", "2000002"} <= set(named) and len(named) == counts(found)[1]
+    assert set(named) == {one for one in before if now.get(one) != before[one]}
+
+    members, delete, create = typed("listmem")
+    listed = c.sh(1, members)
+    holders = [now[one] for one in named]
+    for sid in holders:
+        c.sh(1, delete.replace("S-1-5-32-545", sid) if sid in groups
+             else typed("idmap delete")[0].replace("S-1-1-0", sid))
+    c.sh(1, "\n".join(["set -e", *typed("restore")]))
+    for sid in groups.keys() & holders:
+        c.sh(1, create.replace("Users", groups[sid]))
+    assert not findings(c) and c.sh(1, f"wbinfo -G {gid}").strip() == before[gid]
+    assert "intern" in listed and c.sh(1, members) == listed
+    assert not reads(gid) and reads(users_gid())
+
+
 # ---- the files alone ----
+
+def test_before_smbd_has_a_resource(cluster):
+    c = cluster(1, "--token", "3000")
+    ids, share = RANGE.format("tdb", "2000000-2999999"), "[office]\npath = /clusterfs\n"
+    write(c, ids + share, "/run/old.conf")
+    old_mappings(c, f"UID 2000000 {OF_DOMAIN}-1000", "USER HWM 2000001", "GROUP HWM 2000000")
+    c.sh(1, old("sharesec office --replace S-1-5-32-544:ALLOWED/0/FULL"))
+    write(c, ids + share)
+    assert not findings(c), "Samba still uses these files"
+
+    write(c, ids + "clustering = yes\n")
+    assert set(findings(c)) == {IDMAP, SHARES}, "the share may come later"
+    conf_add(c, share)
+    found = findings(c)
+    assert "smbd" not in c.sh(1, "cibadmin --query --scope resources") and IDMAP not in c.sh(1, "cotdb db list")
+    for name in IDMAP, SHARES:
+        assert counts(found[name]) == (1, 0)
+        fix(c, found[name])
+    assert not findings(c) and f"UID 2000000 {OF_DOMAIN}-1000" in c.sh(1, "net idmap dump")
+    assert "S-1-5-32-544:ALLOWED" in c.sh(1, "sharesec --view office")
+
 
 def test_share_permissions(cluster):
     c = start(cluster)
@@ -227,7 +303,7 @@ def test_share_permissions(cluster):
 
     found = findings(c)[SHARES]
     assert counts(found) == (0, 1) and other in fix(c, found)
-    _, before, now = (c.sh(1, line.replace("projects", other)) for line in typed("single.conf"))
+    _, before, now = (c.sh(1, line.replace("projects", other)) for line in typed("projects"))
     assert "S-1-5-32-544:ALLOWED" in before and "S-1-5-11:ALLOWED" in now
 
 
@@ -255,6 +331,10 @@ def test_leftovers(cluster):
     conf_add(c, RANGE.format("tdb2", "2000000-2999999"))
     fix(c, findings(c)[IDMAP])
     assert not findings(c) and f"UID 2000000 {OF_DOMAIN}-1000" in c.sh(1, "net idmap dump")
+
+    old_mappings(c, *(f"UID {2000100 + i} {OF_DOMAIN}-{i}" for i in range(99)), "USER HWM 2000199")
+    c.sh(1, f"for i in $(seq 0 98); do echo UID $((2000200 + i)) {OF_DOMAIN}-$i; done | net idmap restore")
+    assert re.match(r"contradicted: (UID 20001\d\d, )+\.\.\.; see what differs", findings(c)[IDMAP]["cure"])
 
     c.sh(1, f"truncate -s 900 {STATE}/{IDMAP}")
     assert "was not compared" in findings(c)[IDMAP]["text"]
@@ -296,7 +376,7 @@ def test_range_of_another_domain(cluster):
         c.sh(1, net(f"net idmap set range 5 {domain}"))
     found = findings(c)["autorid.tdb"]
     assert counts(found) == (0, 1) and OF_DOMAIN in fix(c, found)
-    c.sh(1, "\n".join(["set -e", typed("delete")[1], *typed("restore")]).replace(IDMAP, "autorid.tdb"))
+    c.sh(1, "\n".join(["set -e", typed("idmap delete")[1], *typed("restore")]).replace(IDMAP, "autorid.tdb"))
     c.start_resource("c_smbd", wait=True)
     assert not findings(c) and c.sh(1, "wbinfo -G 2500500").strip() == OF_DOMAIN + "-500"
 

@@ -213,6 +213,20 @@ struct comparison {
 	struct old_difference difference;
 };
 
+static void id_list_add(struct old_difference *d, const char *unit, const char *id)
+{
+	static const char more[] = ", ...";
+	const size_t len = strlen(d->ids);
+
+	if (len > 0 && d->ids[len - 1] == '.')
+		return;
+	if (len + strlen(", ") + strlen(unit) + strlen(id) + sizeof(more) > sizeof(d->ids))
+		memcpy(d->ids + len, more, sizeof(more));
+	else
+		(void)snprintf(d->ids + len, sizeof(d->ids) - len, "%s%s%s", len > 0 ? ", " : "",
+			       unit, id);
+}
+
 /* A group lacks nothing once the counter is past its gid: the admin may have deleted it, and nobody else gets the gid */
 static void claim_compare(struct comparison *m, const struct claim *c, const struct claim *rival)
 {
@@ -220,6 +234,7 @@ static void claim_compare(struct comparison *m, const struct claim *c, const str
 	const struct slice holder =
 	    rival != NULL ? rival->sid : content_value(&m->live->idmap, key_of(c->id));
 	const char *unit = c->id[0] <= '9' ? "range " : "";
+	const size_t contradicted = m->difference.contradicted;
 	char sid[SID_SIZE], other[SID_SIZE], id[ID_SIZE], example[3 * SID_SIZE];
 
 	meaning_text(c->sid, sid, sizeof(sid));
@@ -237,6 +252,8 @@ static void claim_compare(struct comparison *m, const struct claim *c, const str
 		(void)snprintf(example, sizeof(example), "%s%s of %s", unit, c->id, sid);
 		difference_add(&m->difference, !m->can_merge, example);
 	}
+	if (m->difference.contradicted > contradicted)
+		id_list_add(&m->difference, unit, c->id);
 }
 
 struct old_difference old_ids_compare(const struct id_databases *old,

@@ -20,6 +20,7 @@ struct old_difference {
 	size_t lacking;	     /* `cotdb db restore --missing` brings these */
 	size_t contradicted; /* it leaves these as the cluster has them */
 	char example[160];   /* a contradicted one, or else a lacking one */
+	char ids[400]; /* the old ids that are contradicted; ends in "..." if there are more */
 };
 
 /* Whether the server has given out an id. counts_well_known: also for Everyone, BUILTIN's groups and the like */
