@@ -114,5 +114,9 @@ struct home {
 void homes_find(const struct smb_conf *conf, size_t section, json *scope, json *table,
 		const struct mounts *mounts, void (*found)(const struct home *home, void *arg),
 		void *arg);
+/* For a domain member: the mount of the homes that "template homedir" gives to the domain's users, lent from mounts.
+ * NULL: the share serves none of them. It looks into local filesystems. */
+const struct mount *homes_template_mount(const struct smb_conf *conf, size_t section, json *scope,
+					 json *table, const struct mounts *mounts);
 
 #endif

@@ -48,20 +48,27 @@ static void home_find(json *user, const char *below, const struct mounts *mounts
 	found(&home, arg);
 }
 
-/* %H is the home of the user as whom smbd acts (make_connection_snum()), while [homes] has a fixed path for each user
- * (lp_add_home()) */
+/* Whether the share gives all users the home of a forced one. %H is the home of the user as whom smbd acts
+ * (make_connection_snum()), while [homes] has a fixed path for each user (lp_add_home()). */
+static bool forced_user_find(const struct smb_conf *conf, size_t section, char forced[PATH_MAX])
+{
+	char path[PATH_MAX];
+
+	return share_path(conf, section, path) != SHARE_HOMES &&
+	       smb_text_expand(smb_conf_text(conf, section, "force user", ""), NULL, forced) &&
+	       forced[0] != '\0';
+}
+
 void homes_find(const struct smb_conf *conf, size_t section, json *scope, json *table,
 		const struct mounts *mounts, void (*found)(const struct home *home, void *arg),
 		void *arg)
 {
 	const char *below = share_below_home(conf, section);
-	char forced[PATH_MAX], path[PATH_MAX];
+	char forced[PATH_MAX];
 
 	if (below == NULL)
 		return;
-	if (share_path(conf, section, path) != SHARE_HOMES &&
-	    smb_text_expand(smb_conf_text(conf, section, "force user", ""), NULL, forced) &&
-	    forced[0] != '\0') {
+	if (forced_user_find(conf, section, forced)) {
 		home_find(json_object_object_get(field(table, "users"), account_key(forced)), below,
 			  mounts, found, arg);
 		return;
@@ -70,4 +77,48 @@ void homes_find(const struct smb_conf *conf, size_t section, json *scope, json *
 		if (may_admit(conf, section, member_name(m)))
 			home_find(json_object_object_get(field(table, "users"), member_name(m)),
 				  below, mounts, found, arg);
+}
+
+/* A user of the domain is not among Samba's own, and a table lacks it, since winbindd is not asked */
+static bool may_serve_domain(const struct smb_conf *conf, size_t section, json *scope, json *table)
+{
+	const char *valid = smb_conf_text(conf, section, "valid users", "");
+	char name[PATH_MAX];
+	json *user;
+
+	if (forced_user_find(conf, section, name))
+		return strchr(name, '\\') != NULL ||
+		       (json_object_object_get_ex(field(table, "users"), account_key(name),
+						  &user) &&
+			user == NULL);
+	if (valid[0] == '\0')
+		return true;
+	while (smb_list_next(&valid, name, sizeof(name)))
+		if (!account_scope_has(scope, "users", account_key(name)))
+			return true;
+	return false;
+}
+
+/* winbindd puts the user's domain in place of %D (its wb_getpwsid.c). The homes of all users are below the
+ * directory that precedes the next variable. It counts even if it does not exist yet, as a first login may create it. */
+const struct mount *homes_template_mount(const struct smb_conf *conf, size_t section, json *scope,
+					 json *table, const struct mounts *mounts)
+{
+	const char *template = smb_conf_text(conf, 0, "template homedir", "/home/%D/%U");
+	const char *below = share_below_home(conf, section), *domain = strstr(template, "%D");
+	char path[PATH_MAX], resolved[PATH_MAX], *variable;
+
+	if (below == NULL || template[0] != '/' || !may_serve_domain(conf, section, scope, table))
+		return NULL;
+	(void)snprintf(path, sizeof(path), "%.*s%s%s%.*s",
+		       domain != NULL ? (int)(domain - template) : PATH_MAX, template,
+		       domain != NULL ? smb_conf_text(conf, 0, "workgroup", "WORKGROUP") : "",
+		       domain != NULL ? domain + strlen("%D") : "", (int)strcspn(below, "\""),
+		       below);
+	if ((variable = strchr(path, '%')) != NULL) {
+		*variable = '\0';
+		strrchr(path, '/')[1] = '\0';
+	}
+	mounts_resolve(mounts, path, resolved);
+	return mounts_find(mounts, resolved);
 }

@@ -23,10 +23,14 @@ struct homes {
 	json *list;
 };
 
-static json *mount_entry(struct homes *h, const char *mount)
+/* NULL: the mount is not local, or is reported for another share, or the list is full */
+static json *mount_entry(struct homes *h, const struct mount *m)
 {
+	const char *mount = m->directory;
 	json *entry;
 
+	if (mount_is_shared(m) || mount_is_automatic(m))
+		return NULL;
 	FOR_EACH_IN (one, h->list)
 		if (strcmp(field_text(one, "mount", ""), mount) == 0)
 			return strcmp(field_text(one, "share", ""), h->share) == 0 ? one : NULL;
@@ -41,10 +45,7 @@ static json *mount_entry(struct homes *h, const char *mount)
 
 static void home_add(const struct home *home, void *arg)
 {
-	json *entry =
-	    home->exists && !mount_is_shared(home->mount) && !mount_is_automatic(home->mount)
-		? mount_entry(arg, home->mount->directory)
-		: NULL;
+	json *entry = home->exists ? mount_entry(arg, home->mount) : NULL;
 
 	if (entry == NULL)
 		return;
@@ -53,15 +54,28 @@ static void home_add(const struct home *home, void *arg)
 		json_object_array_add(field(entry, "users"), json_object_new_string(home->user));
 }
 
+static void template_add(struct homes *h, const struct mount *m)
+{
+	json *entry = m != NULL ? mount_entry(h, m) : NULL;
+
+	if (entry != NULL)
+		add_bool(entry, "has_template", true);
+}
+
 /* False: the users cannot be read */
 static bool homes_add(const struct watch *w, json *list)
 {
 	json *scope = account_scope_new(), *table = account_table_unpack(w->accounts_json);
 	const bool is_read = accounts_scope_read(w, scope);
 
-	for (const struct share *s = w->shares; is_read && s < w->shares + w->n_shares; s++)
-		homes_find(&w->conf, s->section, scope, table, &w->mounts, home_add,
-			   &(struct homes){ w->conf.sections[s->section].name, list });
+	for (const struct share *s = w->shares; is_read && s < w->shares + w->n_shares; s++) {
+		struct homes h = { w->conf.sections[s->section].name, list };
+
+		homes_find(&w->conf, s->section, scope, table, &w->mounts, home_add, &h);
+		if (domain_is_member(w))
+			template_add(&h, homes_template_mount(&w->conf, s->section, scope, table,
+							      &w->mounts));
+	}
 	json_object_put(table);
 	json_object_put(scope);
 	return is_read;

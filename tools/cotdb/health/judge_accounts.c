@@ -231,17 +231,14 @@ static bool is_mounted_by_pacemaker(const struct node *n, const char *mount)
 	return false;
 }
 
-static void homes_judge(struct judge *j, const struct node *n, json *homes)
+static void users_homes_report(struct judge *j, const struct node *n, json *homes,
+			       const char *mount)
 {
-	const char *mount = field_text(homes, "mount", "?");
 	const uint64_t count = field_number(homes, "count", 1);
 	struct names users = { 0 };
 	struct instance one = { .node = n->name, .users = users.text };
-	json *table;
+	json *table = account_table_unpack(n->serving);
 
-	if (n->cib == NULL || is_mounted_by_pacemaker(n, mount))
-		return;
-	table = account_table_unpack(n->serving);
 	FOR_EACH_IN (user, field(homes, "users")) {
 		char *name = text_copy(json_object_get_string(user));
 
@@ -259,6 +256,30 @@ static void homes_judge(struct judge *j, const struct node *n, json *homes)
 	problem_addf(
 	    j, PROBLEM_HOME_LOCAL, one, "share %.100s: %zu home%s on the local filesystem %s",
 	    field_text(homes, "share", "?"), (size_t)count, count > 1 ? "s are" : " is", mount);
+}
+
+static void homes_judge(struct judge *j, const struct node *n, json *homes)
+{
+	const char *mount = field_text(homes, "mount", "?");
+	const struct instance template = {
+		.node = n->name,
+		.affected =
+		    "the domain's users find other files, or none, after an address has moved",
+		.advice =
+		    "move the homes to the cluster filesystem, and set 'template homedir' in "
+		    "[global] "
+		    "to their new path, such as /clusterfs/home/%U; then run this on each node",
+		.command = "smbcontrol all reload-config"
+	};
+
+	if (n->cib == NULL || is_mounted_by_pacemaker(n, mount))
+		return;
+	if (field(homes, "count") != NULL)
+		users_homes_report(j, n, homes, mount);
+	if (field_bool(homes, "has_template", false))
+		problem_addf(j, PROBLEM_HOME_LOCAL, template,
+			     "share %.100s: 'template homedir' is on the local filesystem %s",
+			     field_text(homes, "share", "?"), mount);
 }
 
 /* ---- the SID ---- */

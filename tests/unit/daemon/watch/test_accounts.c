@@ -120,6 +120,43 @@ static void test_scope(void **state)
 	assert_string_equal(set_text("forced"), "files;nobody;");
 }
 
+static void test_homes_of_a_domain(void **state)
+{
+	static const char *const rows[][2] = {
+		{ "[homes]\n", "/home/AD" },
+		{ "\ttemplate homedir = /srv/%U\n[homes]\n", "/srv" },
+		{ "\ttemplate homedir = /srv/fs%U\n[homes]\n", "/srv" },
+		{ "\ttemplate homedir = /srv/fs/%D/%U\n[homes]\n", "/srv/fs" },
+		{ "\ttemplate homedir = /%U\n[homes]\n", "/" },
+		{ "\ttemplate homedir = /srv\n[a]\n\tpath = %H/fs/%U\n", "/srv/fs" },
+		{ "[homes]\n\tpath = /srv/%S\n", "none" },
+		{ "[homes]\n\tvalid users = %S\n", "/home/AD" },
+		{ "[homes]\n\tvalid users = Anna bert\n", "none" },
+		{ "[homes]\n\tvalid users = anna eve\n", "/home/AD" },
+		{ "[a]\n\tpath = %H\n\tforce user = anna\n", "none" },
+		{ "[a]\n\tpath = %H\n\tforce user = AD\\eve\n", "/home/AD" },
+	};
+	json *facts = facts_of(&nodes[0]), *table = account_table_unpack(facts);
+
+	(void)state;
+	watch_world_mount(
+	    w,
+	    "a / ext4 rw 0 0\nb /srv ext4 rw 0 0\nc /srv/fs gfs2 rw 0 0\nd /home/AD gfs2 rw 0 0\n");
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		const struct mount *m;
+		struct smb_conf conf;
+		char text[256];
+
+		(void)snprintf(text, sizeof(text), "[global]\n\tworkgroup = AD\n%s", rows[i][0]);
+		assert_int_equal(smb_conf_parse(must_copy(text), &conf), 0);
+		m = homes_template_mount(&conf, 1, scope, table, &w->mounts);
+		assert_string_equal(m != NULL ? m->directory : "none", rows[i][1]);
+		smb_conf_free(&conf);
+	}
+	json_object_put(table);
+	json_object_put(facts);
+}
+
 static void test_continued_lines_of_a_map(void **state)
 {
 	char map[] =
@@ -522,6 +559,7 @@ int main(void)
 						begin, end),
 		cmocka_unit_test_setup_teardown(test_the_time_for_caches_is_a_setting, begin, end),
 		cmocka_unit_test_setup_teardown(test_the_file_keeps_its_format, begin, end),
+		cmocka_unit_test_setup_teardown(test_homes_of_a_domain, begin, end),
 		cmocka_unit_test_setup_teardown(test_many, begin, end),
 		cmocka_unit_test_setup_teardown(test_damaged_facts, begin, end),
 		cmocka_unit_test_setup_teardown(test_the_changed_node_is_wrong, begin, end),

@@ -178,6 +178,7 @@ static void accounts_add(struct watch *w)
 	json_object_put(w->directories_json);
 	w->directories_json = json_tokener_parse("{ \"username_map\": \"1\", \"local_homes\": [ { "
 						 "\"mount\": \"/\", \"share\": \"homes\", "
+						 "\"has_template\": true, "
 						 "\"count\": 1, \"users\": [ \"root\" ] } ] }");
 	changes_note_sid(w, "S-1-5-21-4-5-6");
 	changes_note_sid(w, "S-1-5-21-1-2-3");
