@@ -9,6 +9,7 @@
 #include "judge.h"
 
 #include <stdlib.h>
+#include <strings.h>
 #include "daemon/samba/account_table.h"
 #include "tools/common/text_list.h"
 
@@ -216,6 +217,17 @@ static void tables_judge(struct judge *j)
 	json_object_put(scope);
 }
 
+/* The nodes find Samba's users only in passdb.tdb */
+static void backend_judge(struct judge *j, const struct node *n)
+{
+	const char *backend = field_text(n->serving, "settings.passdb backend", "tdbsam");
+
+	if (strcasecmp(backend, "tdbsam") != 0)
+		not_tested_addf(
+		    j, "the ids, groups and homes of Samba's users (passdb backend = %.40s)",
+		    backend);
+}
+
 /* ---- homes ---- */
 
 /* A filesystem that Pacemaker mounts goes with the server, whatever its type */
@@ -324,8 +336,10 @@ void judge_accounts(struct judge *j)
 {
 	tables_judge(j);
 	FOR_EACH_NODE (n, j) {
-		if (n->has_accounts)
+		if (n->has_accounts) {
+			backend_judge(j, n);
 			sid_judge(j, n);
+		}
 		FOR_EACH_IN (
 		    homes, n->has_directories ? field(n->serving, "directories.local_homes") : NULL)
 			homes_judge(j, n, homes);
