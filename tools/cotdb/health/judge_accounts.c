@@ -21,14 +21,15 @@
 /* Differences that are reported together, because they have the same effect and the same fix */
 struct bundle {
 	struct names texts;
-	bool is_first_lacking, is_n_concerned, makes_guest;
+	bool is_first_lacking, is_n_concerned, makes_guest, has_missing;
 };
 
 struct differences {
 	const struct node *first, *n;
 	struct bundle local[2], directory[2]; /* by whether they change access */
 	struct names lagging; /* the texts of those that caches explain, which are in no bundle */
-	struct names uids;    /* the users who have another uid on one node, or none */
+	struct names uids;    /* the users who have another uid on one node */
+	struct names missing; /* the users whom one node lacks */
 };
 
 /* Whether the nodes' caches explain the difference. That takes a node which times it, as release 0.6 does not. */
@@ -67,9 +68,12 @@ static void difference_add(const struct account_difference *d, void *arg)
 		b->is_first_lacking |= is_of_first;
 		b->is_n_concerned |= !is_of_first;
 		b->makes_guest |= d->changes_access && d->kind == ACCOUNT_USER_MISSING;
+		b->has_missing |= d->ours == NULL || d->theirs == NULL;
 	}
-	if (account_difference_is_of_uid(d) || d->kind == ACCOUNT_USER_MISSING)
+	if (account_difference_is_of_uid(d))
 		names_add(&all->uids, d->name);
+	if (d->kind == ACCOUNT_USER_MISSING)
+		names_add(&all->missing, d->name);
 	free(text);
 }
 
@@ -92,21 +96,34 @@ static void bundle_report(struct judge *j, const struct differences *all, const 
 	free(detail);
 }
 
+#define DIRECTORY_ADVICE                                                                           \
+	"see that all nodes get these accounts from the same directory service, and not from "     \
+	"/etc/passwd or /etc/group; then empty the cache on each node, with sssd"
+
+/* A node whose sssd has died lacks all of its accounts, and emptying its cache does not help */
+static struct instance directory_fix(const struct bundle *b)
+{
+	return (struct instance){
+		.advice = b->has_missing
+			      ? "first see whether the directory service's client, such as sssd, "
+				"runs on the node "
+				"that lacks them, and start it if not; next " DIRECTORY_ADVICE
+			      : DIRECTORY_ADVICE,
+		.command = "sss_cache -E"
+	};
+}
+
 static void differences_report(struct judge *j, const struct differences *all)
 {
 	static const struct instance local = { .advice = NULL };
-	static const struct instance directory = {
-		.advice =
-		    "see that all nodes get these accounts from the same directory service, and "
-		    "not "
-		    "from /etc/passwd or /etc/group; then empty the cache on each node, with sssd",
-		.command = "sss_cache -E"
-	};
+	const struct bundle *directory = all->directory;
 
 	bundle_report(j, all, &all->local[true], PROBLEM_ACCOUNTS_DIFFER, local);
-	bundle_report(j, all, &all->directory[true], PROBLEM_ACCOUNTS_DIFFER, directory);
+	bundle_report(j, all, &directory[true], PROBLEM_ACCOUNTS_DIFFER,
+		      directory_fix(&directory[true]));
 	bundle_report(j, all, &all->local[false], PROBLEM_ACCOUNT_MISSING, local);
-	bundle_report(j, all, &all->directory[false], PROBLEM_ACCOUNT_MISSING, directory);
+	bundle_report(j, all, &directory[false], PROBLEM_ACCOUNT_MISSING,
+		      directory_fix(&directory[false]));
 	if (all->lagging.n > 0)
 		note_addf(
 		    j,
@@ -119,8 +136,17 @@ static void differences_report(struct judge *j, const struct differences *all)
 		    (struct instance){ .node = all->n->name,
 				       .users = all->uids.text,
 				       .advice = "give these users the same uid on all nodes, as "
-						 "accounts-differ or account-missing says" },
+						 "accounts-differ says" },
 		    "uids differ from those on %s", all->first->name);
+	if (all->missing.n > 0)
+		problem_addf(j, PROBLEM_SETTINGS_DIFFER,
+			     (struct instance){
+				 .node = all->n->name,
+				 .users = all->missing.text,
+				 .advice = "follow the fix of account-missing or accounts-differ, "
+					   "which names the node that lacks these users" },
+			     "some users exist either there or on %s, but not on both",
+			     all->first->name);
 }
 
 static bool has_table(const struct node *n)
