@@ -99,7 +99,7 @@ static bool may_serve_domain(const struct smb_conf *conf, size_t section, json *
 	return false;
 }
 
-/* winbindd puts the user's domain in place of %D (its wb_getpwsid.c). The homes of all users are below the
+/* winbindd puts the user's domain in place of %D (talloc_sub_specified()). The homes of all users are below the
  * directory that precedes the next variable. It counts even if it does not exist yet, as a first login may create it. */
 const struct mount *homes_template_mount(const struct smb_conf *conf, size_t section, json *scope,
 					 json *table, const struct mounts *mounts)

@@ -27,7 +27,6 @@ ELSEWHERE = {
     "samba/test_cures.py": ("smbcontrol smbd reload-config",),
     "samba/test_dns_name.py": ("health/dns-name",),
     "samba/test_crashes.py": ("health/smbd-crashed",),
-    "samba/test_domain_homes.py": ("smbcontrol all reload-config",),
     "samba/test_idmap.py": ("health/idmap-missing",),
     "samba/test_kept_firewall.py": ("check/firewall-saved", "check/firewall-unchecked", "sed -i", "nft --check"),
     "samba/test_kept_setup.py": ("check/cannot-keep", "verify/not-kept", "verify/keeping-untested",

@@ -106,8 +106,8 @@ static struct instance directory_fix(const struct bundle *b)
 	return (struct instance){
 		.advice = b->has_missing
 			      ? "first see whether the directory service's client, such as sssd, "
-				"runs on the node "
-				"that lacks them, and start it if not; next " DIRECTORY_ADVICE
+				"runs on the node that lacks them, and start it if not; "
+				"next " DIRECTORY_ADVICE
 			      : DIRECTORY_ADVICE,
 		.command = "sss_cache -E"
 	};
@@ -303,10 +303,9 @@ static void homes_judge(struct judge *j, const struct node *n, json *homes)
 		.node = n->name,
 		.affected =
 		    "the domain's users find other files, or none, after an address has moved",
-		.advice =
-		    "move the homes to the cluster filesystem, and set 'template homedir' in "
-		    "[global] "
-		    "to their new path, such as /clusterfs/home/%U; then run this on each node",
+		.advice = "move the homes to the cluster filesystem, and set 'template homedir' "
+			  "in [global] to their new path, such as /clusterfs/home/%U; then run "
+			  "this on each node",
 		.command = "smbcontrol all reload-config"
 	};
 
