@@ -170,3 +170,12 @@ def test_members_that_a_cache_happens_to_know(cluster):
                80, 1)
     wait_agreed(c)
     assert not health(c)["notes"] and spread(c) == [1, 1]
+
+
+def test_users_in_ldapsam_are_named_as_not_tested(cluster):
+    """Health compared none of them, and did not say so"""
+    c = cluster(2, *OPTIONS)
+    assert "passdb backend" not in str(health(c)["not_tested"])
+    for k in 1, 2:
+        c.sh(k, "sed -i 's,= tdbsam,= ldapsam:ldap://127.0.0.1,' /etc/samba/smb.conf")
+    c.wait("health names them", lambda: "(passdb backend = ldapsam)" in str(health(c)["not_tested"]), 20, 0.5)

@@ -246,9 +246,10 @@ static void tables_judge(struct judge *j)
 /* The nodes find Samba's users only in passdb.tdb */
 static void backend_judge(struct judge *j, const struct node *n)
 {
-	const char *backend = field_text(n->serving, "settings.passdb backend", "tdbsam");
+	const char *backend = json_object_get_string(
+	    json_object_object_get(field(n->serving, "settings"), "passdb backend"));
 
-	if (strcasecmp(backend, "tdbsam") != 0)
+	if (backend != NULL && strcasecmp(backend, "tdbsam") != 0)
 		not_tested_addf(
 		    j, "the ids, groups and homes of Samba's users (passdb backend = %.40s)",
 		    backend);
