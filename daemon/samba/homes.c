@@ -28,13 +28,21 @@ static bool may_admit(const struct smb_conf *conf, size_t section, const char *u
 	       (valid[0] == '\0' || list_has_user(valid, user, true));
 }
 
+/* Only a local filesystem is looked into, since any other may hang */
+static bool may_exist(const struct mount *mount, const char *directory)
+{
+	struct stat st;
+
+	return mount_is_shared(mount) || mount_is_automatic(mount) ||
+	       (stat(directory, &st) == 0 && S_ISDIR(st.st_mode));
+}
+
 static void home_find(json *user, const char *below, const struct mounts *mounts,
 		      void (*found)(const struct home *home, void *arg), void *arg)
 {
 	const char *directory = field_text(user, "home", "");
 	char path[PATH_MAX], resolved[PATH_MAX];
 	struct home home = { .user = field_text(user, "name", ""), .path = resolved };
-	struct stat st;
 
 	if (directory[0] != '/')
 		return;
@@ -43,8 +51,7 @@ static void home_find(json *user, const char *below, const struct mounts *mounts
 		*strrchr(path, '/') = '\0';
 	mounts_resolve(mounts, path[0] != '\0' ? path : "/", resolved);
 	home.mount = mounts_find(mounts, resolved);
-	home.exists = mount_is_shared(home.mount) || mount_is_automatic(home.mount) ||
-		      (stat(resolved, &st) == 0 && S_ISDIR(st.st_mode));
+	home.exists = may_exist(home.mount, resolved);
 	found(&home, arg);
 }
 
@@ -100,13 +107,14 @@ static bool may_serve_domain(const struct smb_conf *conf, size_t section, json *
 }
 
 /* winbindd puts the user's domain in place of %D (talloc_sub_specified()). The homes of all users are below the
- * directory that precedes the next variable. It counts even if it does not exist yet, as a first login may create it. */
+ * directory that precedes the next variable. */
 const struct mount *homes_template_mount(const struct smb_conf *conf, size_t section, json *scope,
 					 json *table, const struct mounts *mounts)
 {
 	const char *template = smb_conf_text(conf, 0, "template homedir", "/home/%D/%U");
 	const char *below = share_below_home(conf, section), *domain = strstr(template, "%D");
 	char path[PATH_MAX], resolved[PATH_MAX], *variable;
+	const struct mount *mount;
 
 	if (below == NULL || template[0] != '/' || !may_serve_domain(conf, section, scope, table))
 		return NULL;
@@ -120,5 +128,6 @@ const struct mount *homes_template_mount(const struct smb_conf *conf, size_t sec
 		strrchr(path, '/')[1] = '\0';
 	}
 	mounts_resolve(mounts, path, resolved);
-	return mounts_find(mounts, resolved);
+	mount = mounts_find(mounts, resolved);
+	return may_exist(mount, resolved) ? mount : NULL;
 }

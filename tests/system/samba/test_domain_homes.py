@@ -32,7 +32,7 @@ def test_a_local_template():
         assert "hers" in read_home(1) and "hers" in read_home(2)
 
         for k in 1, 2:
-            c.sh(k, "sed -i 's,/clusterfs/home/,/var/lib/home/,' /etc/samba/smb.conf")
+            c.sh(k, "mkdir /var/lib/home && sed -i 's,/clusterfs/home/,/var/lib/home/,' /etc/samba/smb.conf")
         wait_problems(c, 1, NO_NAME, "home-local")
         for k in 1, 2:
             c.sh(k, "echo available = no >>/etc/samba/smb.conf")

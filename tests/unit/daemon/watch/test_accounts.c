@@ -127,6 +127,7 @@ static void test_homes_of_a_domain(void **state)
 		{ "\ttemplate homedir = /srv/%U\n[homes]\n", "/srv" },
 		{ "\ttemplate homedir = /srv/fs%U\n[homes]\n", "/srv" },
 		{ "\ttemplate homedir = /srv/fs/%D/%U\n[homes]\n", "/srv/fs" },
+		{ "\ttemplate homedir = /srv/not-made/%U\n[homes]\n", "none" },
 		{ "\ttemplate homedir = /%U\n[homes]\n", "/" },
 		{ "\ttemplate homedir = /srv\n[a]\n\tpath = %H/fs/%U\n", "/srv/fs" },
 		{ "[homes]\n\tpath = /srv/%S\n", "none" },
