@@ -18,8 +18,8 @@ def test_a_local_template():
     with Directory(2) as c:
         c.configure(f"template homedir = /var/lib/home/%U\n[homes]\ninvalid users = {smbd.USER}\n")
         c.join()
-        c.start_samba()
         c.sh(2, "mkdir -p /var/lib/home/administrator && echo hers >/var/lib/home/administrator/file")
+        c.start_samba()
         c.wait("node2 serves its own disk", lambda: "hers" in read_home(2), 40, 1)
         assert "BAD_NETWORK_NAME" in read_home(1)
         problem = wait_problems(c, 1, NO_NAME, "home-local")["home-local"]
