@@ -52,6 +52,9 @@ def main(address, host, shares, files, *users):
         subprocess.run(["mount", "--bind", hosts.name, "/etc/hosts"], check=True)
     settings = param.get_context()
     settings.load("/dev/null")
+    # Samba caches HOST's address there, and other tests let it stand for another
+    cache = tempfile.TemporaryDirectory()
+    settings.set("lock directory", cache.name)
     answers = {}
     for user in users:
         for way in ["ntlm"] if user.startswith("./") else WAYS:
