@@ -30,6 +30,7 @@ CACHE = os.path.abspath(os.environ.get("COTDB_ROOTS") or "/var/cache/cotdb-tests
 RELEASES = ["bookworm", "trixie"]       # what cotdb is made for
 OLDEST = "bullseye"                     # has the oldest Pacemaker, corosync and autoconf that it is built with
 BACKPORTS = "trixie-backports"          # has the first Samba with persistent handles, 4.25
+UNSTABLE = "unstable"                   # has what the next releases will have; its root is as old as its first use
 ARCHIVES = "/var/cache/apt/archives"    # where apt keeps the packages that it has downloaded
 NO_DOCUMENTS = "/etc/dpkg/dpkg.cfg.d/tests"
 ENV = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOME": "/root", "LANG": "C.UTF-8",
@@ -214,8 +215,9 @@ class DebianRoot:
     def __init__(self, release, groups=(), binds=(), layers=()):
         """binds: (directory here, its place inside) that it shares; layers: what lies above the base, the highest
         first"""
-        if release not in (OLDEST, *RELEASES, BACKPORTS):
-            raise NoRoot(f"there is no Debian {release} for tests, but {OLDEST}, {', '.join(RELEASES)} and {BACKPORTS}")
+        known = OLDEST, *RELEASES, BACKPORTS, UNSTABLE
+        if release not in known:
+            raise NoRoot(f"there is no Debian {release} for tests, but only {', '.join(known)}")
         if is_inside():
             raise NoRoot("this is a Debian inside another one already, and there can be none in it")
         if os.getuid():
