@@ -100,7 +100,7 @@ int holder_locks(const char *path, pid_t pid)
 {
 	struct holder_layout layout;
 	size_t chains_at = TDB_CHAIN_MUTEXES, bytes;
-	size_t page = (size_t)sysconf(_SC_PAGESIZE), owners = 0;
+	size_t page = (size_t)sysconf(_SC_PAGESIZE);
 	uint8_t *area = NULL;
 	int fd = -1, rc = holder_layout_read(path, &layout);
 
@@ -124,7 +124,6 @@ int holder_locks(const char *path, pid_t pid)
 		owner = mutex.__data.__owner;
 		if (owner <= 0)
 			continue;
-		owners++;
 		if (is_thread_of(owner, pid))
 			rc = 1;
 	}
