@@ -31,6 +31,7 @@ cotdb_smb_probe_LDADD = libsmbd.a libcotdb-base.a
 
 include tools/layout/local.mk
 include tools/smb_conf/local.mk
+include tools/nfs_conf/local.mk
 include tools/cotdb/local.mk
 include tools/cotdb/report/local.mk
 include tools/change/local.mk
