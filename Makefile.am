@@ -31,6 +31,7 @@ BUILT_SOURCES =
 dist_man_MANS =
 pkglibexecdir = $(libexecdir)/cotdb
 pkglibexec_PROGRAMS =
+pkglibexec_SCRIPTS =
 pkgconfigdir = $(libdir)/pkgconfig
 dist_pkgdata_DATA =
 agentdir = $(ocfdir)/cotdb

@@ -61,6 +61,18 @@ cotdb_preload_la_LDFLAGS = -module -avoid-version -Wc,-fno-sanitize=all
 
 # what the agent of NFS is built on
 pkglibexec_PROGRAMS += cotdb-nfs-keeper
-cotdb_nfs_keeper_SOURCES = agent/nfs_keeper/grace.c agent/nfs_keeper/main.c agent/nfs_keeper/nfs.h \
+cotdb_nfs_keeper_SOURCES = \
+	agent/nfs_keeper/children.c \
+	agent/nfs_keeper/grace.c \
+	agent/nfs_keeper/group.c \
+	agent/nfs_keeper/ipv4.c \
+	agent/nfs_keeper/lock.c \
+	agent/nfs_keeper/main.c \
+	agent/nfs_keeper/nfs.h \
 	agent/nfs_keeper/probe.c
 cotdb_nfs_keeper_LDADD = libcommon.a libcotdb-base.a $(CPG_LIBS)
+
+pkglibexec_SCRIPTS += cotdb-nfs-steps
+CLEANFILES += cotdb-nfs-steps
+cotdb-nfs-steps: agent/nfs_keeper/steps.in agent/deadline.sh Makefile
+	$(AM_V_GEN)$(agent_script) $(srcdir)/agent/nfs_keeper/steps.in > $@.tmp && chmod 755 $@.tmp && mv -f $@.tmp $@

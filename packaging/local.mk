@@ -20,7 +20,7 @@ dist_apparmor_DATA = packaging/apparmor/cotdb
 dist_selinux_DATA = packaging/selinux/cotdb.cil
 dist_examples_DATA = packaging/logrotate/cotdb
 dist_pkgdata_DATA += packaging/monitoring/cotdb-alerts.yml packaging/monitoring/cotdb-dashboard.json
-pkglibexec_SCRIPTS = packaging/before-removal
+pkglibexec_SCRIPTS += packaging/before-removal
 CLEANFILES += packaging/before-removal $(bashcompletion_DATA) $(zshcompletion_DATA)
 
 completion_tables = $(srcdir)/tools/common/commands.def $(srcdir)/lib/reason.def $(srcdir)/lib/event.def \

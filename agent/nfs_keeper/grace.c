@@ -3,41 +3,35 @@
  * grace.c: no server grants a new open or lock while another one is away (nfs.h).
  *
  * The filesystem frees a server's locks when it stops or its node is lost, and its clients can reclaim them only from
- * its successor. So the keepers form a CPG group, and each change of it makes all servers hold their grace period until
- * Pacemaker has nothing left to do. A keeper that stops multicasts LEAVING first, and waits for everyone's IN_GRACE.
+ * its successor. So each change of the group makes all servers hold their grace period until Pacemaker has nothing left
+ * to do. Before that period runs out, the records of the servers that are still away are marked as expired.
  */
 #include "config.h"
 #include "nfs.h"
 
 #include <stdio.h>
-#include <string.h>
 #include <syslog.h>
-#include <unistd.h>
+#include <sys/wait.h>
 #include "lib/monotonic.h"
 
-#define GROUP "cotdb-nfs"
-
-enum message { LEAVING = 'L', IN_GRACE = 'G' }; /* one byte; others are ignored */
-
+/* Ganesha's grace period is 45 s from each renewal, and it looks at the clock every 10 s */
 enum {
-	RENEW_MS = 5000, /* far below the agent's GRACE_S */
+	RENEW_MS = 5000,
+	EXPIRE_MS = 30000, /* after the last renewal */
+	EXPIRY_MS = 8000,  /* for that to succeed, or else the grace period is held again */
+	/* For Pacemaker to try a server again that has not started. With the grace period, it is below six minutes. */
+	PATIENCE_MS = 285000,
+	SOUND_MS =
+	    120000, /* a server that has run for so long has got over its failures; the agent's SOUND_S */
 	RETRY_MS = 100,
 	REMIND_MS = 60000,
-	RETRIES_MS = 300000, /* for Pacemaker to try a server again that has not started */
 	FAILURES_MAX = 20,
-	JOIN_MS = 1000, /* between two attempts */
 };
 
-static struct grace *grace_of(cpg_handle_t cpg)
-{
-	void *g = NULL;
-
-	(void)cpg_context_get(cpg, &g);
-	return g;
-}
+enum { SETTLED_NODE_LOST = 2 }; /* an exit code of that step */
 
 /* What Pacemaker said before this event does not count, and it needs a moment to hear of it */
-static void hold_begin(struct grace *g, const char *cause)
+static void hold_restart(struct grace *g, const char *cause)
 {
 	const uint64_t now_ms = monotonic_ms();
 
@@ -46,107 +40,48 @@ static void hold_begin(struct grace *g, const char *cause)
 		g->since_ms = g->reminded_ms = now_ms;
 	}
 	g->is_holding = true;
-	g->event_ms = g->renew_ms = now_ms;
+	g->renew_ms = now_ms;
 	g->ask_ms = now_ms + RENEW_MS;
+	g->expire_ms = 0;
 	keeper_forget(&g->question);
+	job_kill(&g->expiry);
 }
 
-static void awaited_remove(struct grace *g, uint32_t nodeid, uint32_t pid)
+static void group_event(struct group *group, enum group_event event, enum standing of)
 {
-	for (size_t i = 0; i < g->n_awaited; i++)
-		if (g->awaited[i].nodeid == nodeid && g->awaited[i].pid == pid)
-			g->awaited[i] = g->awaited[--g->n_awaited];
-}
+	static const char *const causes[] = { [MEMBER_STARTED] = "a server has started",
+					      [MEMBER_LEAVING] = "another server is about to stop",
+					      [MEMBER_GONE] = "another server is gone",
+					      [GROUP_LOST] = "corosync is gone" };
+	struct grace *g = (struct grace *)group;
 
-static void message_deliver(cpg_handle_t cpg, const struct cpg_name *group, uint32_t nodeid,
-			    uint32_t pid, void *message, size_t len)
-{
-	struct grace *g = grace_of(cpg);
-	const int type = len > 0 ? *(const char *)message : 0;
-	unsigned int own = 0;
-
-	(void)group;
-	if (type == IN_GRACE)
-		awaited_remove(g, nodeid, pid);
-	if (type != LEAVING)
+	if (of == UNPROTECTED)
 		return;
-	if (pid == (uint32_t)getpid() && cpg_local_get(cpg, &own) == CS_OK && own == nodeid) {
-		memcpy(g->awaited, g->member, sizeof(g->awaited));
-		g->n_awaited = g->n_members;
-		awaited_remove(g, nodeid, pid);
-		g->is_leaving = true;
+	/* While corosync was away, the others may have taken this server for gone */
+	if (event == GROUP_ENTERED) {
+		if (g->has_recovered)
+			g->validate_ms = monotonic_ms();
 		return;
 	}
-	hold_begin(g, "another server is about to stop");
-	g->is_asked = true;
-}
-
-/* corosync reports the members of a lost node together with the new ring, and so before the node is fenced */
-static void group_change(cpg_handle_t cpg, const struct cpg_name *group,
-			 const struct cpg_address *members, size_t n,
-			 const struct cpg_address *left, size_t n_left,
-			 const struct cpg_address *joined, size_t n_joined)
-{
-	struct grace *g = grace_of(cpg);
-
-	(void)group, (void)joined, (void)n_joined;
-	g->n_members = n < CPG_MEMBERS_MAX ? n : CPG_MEMBERS_MAX;
-	for (size_t i = 0; i < g->n_members; i++)
-		g->member[i] = members[i];
-	for (size_t i = 0; i < n_left; i++)
-		awaited_remove(g, left[i].nodeid, left[i].pid);
-	hold_begin(g, n_left > 0 ? "another server is gone" : "a server has started");
-}
-
-static void group_join(struct grace *g, uint64_t now_ms)
-{
-	cpg_model_v1_data_t model = { .model = CPG_MODEL_V1,
-				      .cpg_deliver_fn = message_deliver,
-				      .cpg_confchg_fn = group_change };
-	const struct cpg_name group = { .length = sizeof(GROUP) - 1, .value = GROUP };
-
-	g->join_ms = now_ms + JOIN_MS;
-	if (cpg_model_initialize(&g->cpg, CPG_MODEL_V1, (cpg_model_data_t *)&model, g) == CS_OK &&
-	    (cpg_join(g->cpg, &group) != CS_OK || cpg_fd_get(g->cpg, &g->fd) != CS_OK))
-		(void)cpg_finalize(g->cpg);
+	if (of == SOUND)
+		g->patience_ms = monotonic_ms() + PATIENCE_MS;
+	g->is_asked |= event == MEMBER_LEAVING;
+	hold_restart(g, causes[event]);
 }
 
 void grace_join(struct grace *g)
 {
-	g->is_wanted = true;
-	hold_begin(g, "this server has started");
-}
-
-void grace_leave(struct grace *g)
-{
-	if (g->fd >= 0)
-		(void)cpg_finalize(g->cpg);
-	g->fd = -1;
-}
-
-/* False: it has to be repeated, as while corosync forms a ring */
-static bool message_send(const struct grace *g, enum message type)
-{
-	char byte = (char)type;
-	const struct iovec iov = { &byte, 1 };
-
-	return cpg_mcast_joined(g->cpg, CPG_TYPE_AGREED, &iov, 1) != CS_ERR_TRY_AGAIN;
-}
-
-/* Without corosync this node is about to be fenced, or is in maintenance. Either way the server keeps its locks. */
-static void group_poll(struct grace *g)
-{
-	const cs_error_t rc = cpg_dispatch(g->cpg, CS_DISPATCH_ALL);
-
-	if (rc == CS_OK || rc == CS_ERR_TRY_AGAIN) {
-		g->owes_leaving = g->owes_leaving && !message_send(g, LEAVING);
-		g->owes_in_grace = g->owes_in_grace && !message_send(g, IN_GRACE);
-		return;
-	}
-	grace_leave(g);
-	g->owes_leaving |= g->is_leaving;
-	g->is_leaving = false;
-	hold_begin(g, "corosync is gone");
+	g->group.event = group_event;
+	g->group.is_wanted = true;
+	g->patience_ms = monotonic_ms() + PATIENCE_MS;
+	if (g->group.standing != SOUND)
+		g->sound_ms = monotonic_ms() + SOUND_MS;
+	if (g->group.standing == UNPROTECTED)
+		keeper_log(LOG_WARNING,
+			   "this server keeps failing; until it has run for %u s, the others no "
+			   "longer wait for it, and its clients cannot reclaim their locks",
+			   SOUND_MS / 1000U);
+	hold_restart(g, "this server has started");
 }
 
 /*
@@ -169,13 +104,14 @@ static void renewal_step(struct grace *g, uint64_t now_ms)
 		g->failures = g->renewal.status == 0 ? 0 : g->failures + 1;
 		if (g->failures > 0)
 			g->renew_ms = now_ms + RETRY_MS;
-		g->owes_in_grace |= g->is_asked && g->failures == 0;
+		else if (g->is_asked)
+			group_confirm(&g->group);
 		g->is_asked &= g->failures > 0;
 		keeper_forget(&g->renewal);
 	}
 	if (g->renewal.pid == 0 && g->renew_ms != 0 && now_ms >= g->renew_ms) {
 		g->renew_ms = g->is_holding ? now_ms + RENEW_MS : 0;
-		keeper_spawn(&g->renewal, argv);
+		keeper_spawn(&g->renewal, JOB_COMMAND, program_exec, argv);
 	}
 }
 
@@ -183,20 +119,23 @@ static void renewal_step(struct grace *g, uint64_t now_ms)
 static void question_step(struct grace *g, uint64_t now_ms)
 {
 	char members[24];
-	const char *const argv[] = { g->agent, "settled",
-				     now_ms - g->event_ms < RETRIES_MS ? members : NULL, NULL };
+	const char *argv[] = { NULL, "settled", now_ms < g->patience_ms ? members : NULL, NULL };
 
-	(void)snprintf(members, sizeof(members), "%zu", g->n_members);
+	(void)snprintf(members, sizeof(members), "%zu", g->group.n_members);
 	if (g->question.has_ended) {
+		if (g->question.status == W_EXITCODE(SETTLED_NODE_LOST, 0))
+			g->patience_ms = now_ms + PATIENCE_MS;
 		g->is_holding = g->question.status != 0;
 		g->renew_ms = now_ms;
 		g->ask_ms = now_ms + RENEW_MS;
 		keeper_forget(&g->question);
-		if (!g->is_holding)
+		if (!g->is_holding) {
+			g->expire_ms = now_ms + EXPIRE_MS;
 			keeper_log(LOG_NOTICE, "Pacemaker has settled; the grace period runs out");
+		}
 	}
-	if (g->is_holding && g->question.pid == 0 && now_ms >= g->ask_ms && g->fd >= 0)
-		keeper_spawn(&g->question, argv);
+	if (g->is_holding && g->question.pid == 0 && now_ms >= g->ask_ms && g->group.fd >= 0)
+		keeper_spawn(&g->question, JOB_ORDINARY, step_exec, argv);
 	if (g->is_holding && now_ms - g->reminded_ms >= REMIND_MS) {
 		g->reminded_ms = now_ms;
 		keeper_log(
@@ -207,29 +146,81 @@ static void question_step(struct grace *g, uint64_t now_ms)
 	}
 }
 
+/* While a member has not said which server it is, no records can be told to be those of an absent one */
+static void expiry_spawn(struct grace *g)
+{
+	const char *argv[2 + CPG_MEMBERS_MAX + 1] = { NULL, "expire" };
+
+	for (size_t i = 0; i < g->group.n_members; i++) {
+		argv[2 + i] = g->group.member[i].address;
+		if (argv[2 + i][0] == '\0') {
+			g->expiry = (struct job){ .has_ended = true };
+			return;
+		}
+	}
+	keeper_spawn(&g->expiry, JOB_ORDINARY, step_exec, argv);
+}
+
+/* An expiry that an event has overtaken is killed, but stays in its place for as long as the filesystem holds it */
+static void expiry_step(struct grace *g, uint64_t now_ms)
+{
+	const bool is_due = g->expire_ms != 0 && now_ms >= g->expire_ms;
+
+	if (g->expiry.has_ended) {
+		const bool is_done = is_due && g->expiry.status == 0 &&
+				     (g->expiry.pid == 0 || g->expiry.started_ms >= g->expire_ms);
+
+		keeper_forget(&g->expiry);
+		if (is_done) {
+			g->expire_ms = 0;
+			g->has_recovered = true;
+			g->validate_ms = g->group.standing != UNPROTECTED ? now_ms : 0;
+			return;
+		}
+		g->retry_ms = now_ms + 10 * RETRY_MS;
+	}
+	if (is_due && now_ms >= g->expire_ms + EXPIRY_MS)
+		hold_restart(g,
+			     "the filesystem does not let this server mark the records of absent "
+			     "ones; it may be stalled, full or read-only");
+	else if (is_due && g->expiry.pid == 0 && now_ms >= g->retry_ms && !group_is_busy(&g->group))
+		expiry_spawn(g);
+}
+
+/* From here on, this server's clients may reclaim from its successor */
+static void validation_step(struct grace *g, uint64_t now_ms)
+{
+	const char *argv[] = { NULL, "validate", NULL };
+
+	if (g->validation.has_ended) {
+		if (g->validation.status != 0)
+			g->validate_ms = now_ms + RENEW_MS;
+		keeper_forget(&g->validation);
+	}
+	if (g->validation.pid == 0 && g->validate_ms != 0 && now_ms >= g->validate_ms) {
+		g->validate_ms = 0;
+		keeper_spawn(&g->validation, JOB_ORDINARY, step_exec, argv);
+	}
+}
+
 int grace_step(struct grace *g)
 {
-	if (g->is_wanted && g->fd < 0 && monotonic_ms() >= g->join_ms)
-		group_join(g, monotonic_ms());
-	if (g->fd >= 0)
-		group_poll(g);
+	if (g->sound_ms != 0 && monotonic_ms() >= g->sound_ms) {
+		g->sound_ms = 0;
+		group_standing_set(&g->group, SOUND);
+	}
+	group_step(&g->group);
 	question_step(g, monotonic_ms());
+	expiry_step(g, monotonic_ms());
+	validation_step(g, monotonic_ms());
 	renewal_step(g, monotonic_ms());
-	return g->is_holding || g->renew_ms != 0 || g->owes_leaving || g->owes_in_grace ? RETRY_MS
-											: -1;
+	return g->is_holding || g->renew_ms != 0 || g->expire_ms != 0 || g->validate_ms != 0 ||
+		       g->sound_ms != 0 || group_is_busy(&g->group)
+		   ? RETRY_MS
+		   : -1;
 }
 
 bool grace_is_broken(const struct grace *g)
 {
 	return g->failures >= FAILURES_MAX;
-}
-
-void grace_announce_leaving(struct grace *g)
-{
-	g->owes_leaving = g->is_wanted;
-}
-
-bool grace_is_everywhere(const struct grace *g)
-{
-	return !g->is_wanted || (g->is_leaving && g->n_awaited == 0);
 }

@@ -1,36 +1,23 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """users.py: SMB clients outside the nodes, which show whether a filesystem serves users correctly."""
 import collections
-import concurrent.futures
 import contextlib
-import ctypes
 import itertools
-import socket
 import struct
 import threading
 import time
 import uuid
 
-from harness import base, expect_equal
+from harness import expect_equal
+from outside import socket_outside
 import smb3     # of the sandbox, which harness.py knows the way to
 import smbd
 
-CLONE_NEWNET = 0x40000000
 FLUSH = 7
 WIDTH = 8       # of a counter, in bytes
 ROUNDS = 10
 PACE_S = 0.5
 ANSWER_S = 600
-
-
-def socket_outside() -> socket.socket:
-    """A thread has a network namespace of its own, and a socket stays in the one where it was made."""
-    def make() -> socket.socket:
-        with open(f"/proc/{base.read(base.SANDBOX + '/supervisor')}/ns/net") as network:
-            assert ctypes.CDLL(None).setns(network.fileno(), CLONE_NEWNET) == 0
-        return socket.socket()
-    with concurrent.futures.ThreadPoolExecutor(1) as thread:
-        return thread.submit(make).result()
 
 
 def succeed(status: int, what: str) -> None:

@@ -8,25 +8,10 @@ import pytest
 import nfs_cluster
 import setting_up
 from harness import build
-from nfs_cluster import EXPORTS, FIRST, SECOND, holder, move, wait_served
+from nfs_cluster import AGENT, EXPORTS, FIRST, RECORDS, SECOND, holder, is_in_grace, move, wait_served
 from nfs_locks import Clients, node_loss, planned_work
 
-AGENT = "/usr/lib/ocf/resource.d/cotdb/nfs"
-RECORDS = f"/clusterfs/.cotdb/nfs-{FIRST}"
 ABSENT = "10.77.0.99-(6:absent)"    # as Ganesha names a client's record
-
-
-@pytest.fixture
-def disk(tmp_path):
-    build.packages("nfs")
-    with nfs_cluster.disk(tmp_path) as place:
-        yield place
-
-
-def is_in_grace(c, k, address):
-    reply = c.sh(k, f"dbus-send --bus=unix:path=/run/cotdb-nfs/{address.replace('.', '-')}/bus --print-reply=literal "
-                    "--dest=org.ganesha.nfsd /org/ganesha/nfsd/admin org.ganesha.nfsd.admin.get_grace")
-    return {"true": True, "false": False}[reply.split()[1]]
 
 
 def findings(c):
