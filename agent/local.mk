@@ -69,7 +69,8 @@ cotdb_nfs_keeper_SOURCES = \
 	agent/nfs_keeper/lock.c \
 	agent/nfs_keeper/main.c \
 	agent/nfs_keeper/nfs.h \
-	agent/nfs_keeper/probe.c
+	agent/nfs_keeper/probe.c \
+	agent/nfs_keeper/stall.c
 cotdb_nfs_keeper_LDADD = libcommon.a libcotdb-base.a $(CPG_LIBS)
 
 pkglibexec_SCRIPTS += cotdb-nfs-steps

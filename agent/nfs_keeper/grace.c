@@ -21,8 +21,8 @@ enum {
 	EXPIRY_MS = 8000,  /* for that to succeed, or else the grace period is held again */
 	/* For Pacemaker to try a server again that has not started. With the grace period, it is below six minutes. */
 	PATIENCE_MS = 285000,
-	SOUND_MS =
-	    120000, /* a server that has run for so long has got over its failures; the agent's SOUND_S */
+	/* A server that has run for so long has got over its failures; the agent's SOUND_S */
+	SOUND_MS = 120000,
 	RETRY_MS = 100,
 	REMIND_MS = 60000,
 	FAILURES_MAX = 20,
@@ -82,6 +82,21 @@ void grace_join(struct grace *g)
 			   "longer wait for it, and its clients cannot reclaim their locks",
 			   SOUND_MS / 1000U);
 	hold_restart(g, "this server has started");
+}
+
+void grace_reset(struct grace *g)
+{
+	const struct grace fresh = {
+		.group = { .address = g->group.address, .standing = g->group.standing, .fd = -1 },
+		.bus = g->bus
+	};
+
+	group_leave(&g->group);
+	keeper_forget(&g->renewal);
+	keeper_forget(&g->question);
+	keeper_forget(&g->expiry);
+	keeper_forget(&g->validation);
+	*g = fresh;
 }
 
 /*

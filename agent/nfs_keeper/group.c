@@ -15,7 +15,7 @@
 
 #define GROUP "cotdb-nfs"
 
-enum message { HELLO = 'H', LEAVING = 'L', IN_GRACE = 'G' };
+enum message { HELLO = 'H', LEAVING = 'L', IN_GRACE = 'G', PING = 'P' };
 
 enum {
 	JOIN_MS = 1000,	 /* between two attempts */
@@ -77,6 +77,8 @@ static void message_deliver(cpg_handle_t cpg, const struct cpg_name *group, uint
 		hello_take(g, m, text + 1, len - 1);
 	} else if (type == IN_GRACE) {
 		m->is_awaited = false;
+	} else if (type == PING && member_is_self(g, m)) {
+		g->awaits_ping = false;
 	} else if (type == LEAVING && !member_is_self(g, m)) {
 		g->event(g, MEMBER_LEAVING, m->standing);
 	} else if (type == LEAVING) {
@@ -98,6 +100,7 @@ static void group_change(cpg_handle_t cpg, const struct cpg_name *group,
 	for (size_t i = 0; i < n_left; i++) {
 		struct member *m = member_find(g, left[i].nodeid, left[i].pid);
 
+		g->n_losses += left[i].reason == CPG_REASON_NODEDOWN;
 		g->event(g, MEMBER_GONE, m != NULL ? m->standing : SOUND);
 		if (m != NULL)
 			*m = g->member[--g->n_members];
@@ -130,6 +133,8 @@ void group_leave(struct group *g)
 		(void)cpg_finalize(g->cpg);
 	g->fd = -1;
 	g->n_members = 0;
+	g->owes_ping = g->awaits_ping = false;
+	g->n_losses++;
 }
 
 /* False: it has to be repeated, as while corosync forms a ring */
@@ -153,6 +158,7 @@ static void group_poll(struct group *g)
 		g->owes_hello = g->owes_hello && !message_send(g, HELLO);
 		g->owes_leaving = g->owes_leaving && !message_send(g, LEAVING);
 		g->owes_in_grace = g->owes_in_grace && !message_send(g, IN_GRACE);
+		g->owes_ping = g->owes_ping && !message_send(g, PING);
 		return;
 	}
 	group_leave(g);
@@ -177,13 +183,19 @@ bool group_is_busy(const struct group *g)
 	for (size_t i = 0; i < g->n_members; i++)
 		if (g->member[i].joined_ms != 0)
 			return true;
-	return g->owes_hello || g->owes_leaving || g->owes_in_grace;
+	return g->owes_hello || g->owes_leaving || g->owes_in_grace || g->owes_ping;
 }
 
 void group_standing_set(struct group *g, enum standing standing)
 {
 	g->standing = standing;
 	g->owes_hello = true;
+}
+
+void group_ping(struct group *g)
+{
+	g->awaits_ping = true;
+	g->owes_ping = !message_send(g, PING);
 }
 
 void group_confirm(struct group *g)

@@ -5,7 +5,8 @@
  *   probe ADDRESS SECONDS                 exits with an enum probe_result, and prints what is wrong
  *   run ADDRESS RECORDS STEPS STANDING    runs the server, in a directory of its own, until SIGTERM
  *
- * The file "state" there says "preparing", "waiting" (for the former server's locks), "starting" or "serving".
+ * The file "state" there says "preparing", "waiting" (for the former server's locks), "starting", "serving" or
+ * "suspended" (stall.c).
  */
 #include "config.h"
 #include "nfs.h"
@@ -36,17 +37,25 @@ static struct {
 	uint64_t begun_ms, reminded_ms;
 	struct job lock_holder, bus_daemon, feeder, server;
 	struct grace grace;
+	struct stall stall;
 } keeper = { .grace = { .group = { .fd = -1 } } };
+
+/* -1 is never */
+static int sooner_ms(int a_ms, int b_ms)
+{
+	return a_ms < 0 || (b_ms >= 0 && b_ms < a_ms) ? b_ms : a_ms;
+}
 
 /* Waits for one event, but not longer than most_ms; -1: without a bound */
 static void events_handle(int most_ms)
 {
-	const int due_ms = grace_step(&keeper.grace);
+	const int grace_ms = grace_step(&keeper.grace);
+	const int due_ms = sooner_ms(grace_ms, stall_step(&keeper.stall, &keeper.grace.group));
 	struct pollfd fds[] = { { keeper.signals, POLLIN, 0 },
 				{ keeper.grace.group.fd, POLLIN, 0 } };
 	struct signalfd_siginfo signal;
 
-	(void)poll(fds, 2, most_ms < 0 || (due_ms >= 0 && due_ms < most_ms) ? due_ms : most_ms);
+	(void)poll(fds, 2, sooner_ms(most_ms, due_ms));
 	while (read(keeper.signals, &signal, sizeof(signal)) == sizeof(signal)) {
 		keeper.has_lock |=
 		    signal.ssi_signo == SIGUSR1 && (pid_t)signal.ssi_pid == keeper.lock_holder.pid;
@@ -118,54 +127,83 @@ static int server_exec(void *argv)
 }
 
 /* Ganesha always takes the same name on what it believes to be the system's bus, so each server has a bus of its own */
-static void server_spawn(void)
+static void helpers_spawn(void)
 {
 	char directory[PATH_MAX] = "";
 	const char *const bus[] = { "dbus-daemon", "--nofork", "--config-file=bus.conf", NULL };
-	const char *feeder[] = { NULL, "feed", NULL }, *server[] = { NULL, "serve", NULL };
+	const char *feeder[] = { NULL, "feed", NULL };
 
 	if (getcwd(directory, sizeof(directory)) == NULL)
 		abort();
 	(void)snprintf(keeper.bus, sizeof(keeper.bus), "--bus=unix:path=%s/bus", directory);
 	if (setenv("DBUS_SYSTEM_BUS_ADDRESS", keeper.bus + strlen("--bus="), 1) != 0)
 		abort();
-	keeper_state_write("starting");
 	keeper_spawn(&keeper.feeder, JOB_ORDINARY, step_exec, feeder);
 	keeper_spawn(&keeper.bus_daemon, JOB_COMMAND, program_exec, bus);
 	while (access("bus", F_OK) != 0 && is_going_on())
 		events_handle(POLL_MS / 10);
+}
+
+static bool ganesha_start(void)
+{
+	const bool is_unprotected = keeper.grace.group.standing == UNPROTECTED;
+	const char *server[] = { NULL, "serve", NULL };
+
+	keeper_state_write("preparing");
+	if (!step_run("prepare", is_unprotected ? "expired" : NULL))
+		return false;
+	keeper_state_write("starting");
+	if (keeper.bus_daemon.pid == 0)
+		helpers_spawn();
 	if (is_going_on())
 		keeper_spawn(&keeper.server, JOB_COMMAND, server_exec, server);
+	return step_run("approve", NULL);
 }
 
 /* A file that is refused comes first, so that this answer need not wait for the lock */
 static bool server_start(const char *records)
 {
-	const bool is_unprotected = keeper.grace.group.standing == UNPROTECTED;
-
 	keeper.begun_ms = keeper.reminded_ms = monotonic_ms();
 	keeper_state_write("preparing");
-	if (!step_run("configure", NULL) || !records_lock(records))
+	return step_run("configure", NULL) && records_lock(records) && ganesha_start();
+}
+
+/* Not through Pacemaker, whose stop would fail while the filesystem holds Ganesha until the fencing */
+static bool server_restart(void)
+{
+	keeper.begun_ms = keeper.reminded_ms = monotonic_ms();
+	keeper.stall = (struct stall){ .server = NULL };
+	grace_reset(&keeper.grace);
+	keeper_log(LOG_NOTICE,
+		   "restarting ganesha.nfsd, because the filesystem may have given it the locks "
+		   "of a lost node");
+	if (!step_run("restart", NULL))
 		return false;
 	keeper_state_write("preparing");
-	if (!step_run("prepare", is_unprotected ? "expired" : NULL))
+	job_kill(&keeper.server);
+	while (is_going_on())
+		start_wait();
+	if (!keeper.server.has_ended)
 		return false;
-	server_spawn();
-	return step_run("approve", NULL);
+	keeper_forget(&keeper.server);
+	return is_going_on() && ganesha_start();
 }
 
 /* ---- serving, and the stop ---- */
 
-static void server_serve(void)
+/* Returns whether Ganesha has to be restarted */
+static bool server_serve(void)
 {
 	bool is_serving = false;
 
 	grace_join(&keeper.grace);
-	while (is_going_on()) {
+	stall_watch(&keeper.stall, &keeper.server);
+	while (is_going_on() && !keeper.stall.is_tainted) {
 		events_handle(-1);
 		if (!is_serving && (is_serving = keeper.grace.group.fd >= 0))
 			keeper_state_write("serving");
 	}
+	return is_going_on();
 }
 
 static bool server_is_gone(void)
@@ -212,8 +250,8 @@ static int keeper_run(const char *records)
 	keeper.grace.bus = keeper.bus;
 	if (keeper.signals < 0)
 		return EXIT_FAILURE;
-	if (server_start(records))
-		server_serve();
+	for (bool has_started = server_start(records); has_started && server_serve();)
+		has_started = server_restart();
 	has_failed = !keeper.is_stopping;
 	if (keeper.lock_holder.has_ended)
 		keeper_log_failure(&keeper.lock_holder, LOG_ERR, server_fault());

@@ -8,6 +8,7 @@
  *   ipv4.c      makes Ganesha keep to its address on a node without IPv6
  *   group.c     the keepers of all servers, as a group of corosync
  *   grace.c     keeps the server in its grace period while another one is away
+ *   stall.c     suspends the server while the DLM may give it a lost node's locks
  *   probe.c     the monitor's NFS call
  *   steps.in    cotdb-nfs-steps: the parts of all this that are simpler in the shell
  *
@@ -90,6 +91,8 @@ struct group {
 	uint64_t join_ms;
 	bool owes_hello, owes_leaving, owes_in_grace; /* to be multicast */
 	bool is_leaving;			      /* this keeper's LEAVING has come back */
+	bool owes_ping, awaits_ping;
+	unsigned int n_losses; /* of members together with their node, and of corosync */
 	struct member member[CPG_MEMBERS_MAX];
 	size_t n_members;
 };
@@ -100,6 +103,8 @@ void group_step(struct group *g);
 bool group_is_busy(const struct group *g);
 void group_leave(struct group *g);
 void group_standing_set(struct group *g, enum standing standing);
+/* Multicasts a message without a meaning; awaits_ping is set until it has come back */
+void group_ping(struct group *g);
 /* Says that this server is in its grace period */
 void group_confirm(struct group *g);
 /* Asks the other servers to begin their grace period, and returns whether all have done so */
@@ -117,8 +122,8 @@ struct grace {
 	bool has_recovered; /* this server's first grace period has run its course */
 	uint64_t since_ms, reminded_ms;
 	uint64_t patience_ms; /* until then, a server that should run is waited for */
-	uint64_t renew_ms, ask_ms, expire_ms, validate_ms,
-	    sound_ms;	   /* when these are due; 0: never */
+	/* When these are due; 0: never */
+	uint64_t renew_ms, ask_ms, expire_ms, validate_ms, sound_ms;
 	uint64_t retry_ms; /* no expiry begins before */
 	struct job renewal, question, expiry, validation;
 	unsigned int failures; /* of renewals, in a row */
@@ -126,10 +131,28 @@ struct grace {
 
 /* Joins the group of all servers, which makes them all begin a grace period */
 void grace_join(struct grace *g);
+/* Leaves the group unannounced, and forgets all but this server's name and standing */
+void grace_reset(struct grace *g);
 /* Does what is due, without waiting. Returns within how many ms it has to be called again; -1: only for an event. */
 int grace_step(struct grace *g);
 /* Whether the server cannot be put into its grace period, so that it must not go on */
 bool grace_is_broken(const struct grace *g);
+
+/* ---- stall.c ---- */
+
+struct stall {
+	const struct job *server; /* NULL: it is not watched */
+	bool is_suspended, is_late;
+	/* It may have a lost server's locks, and stays suspended until it is killed */
+	bool is_tainted;
+	unsigned int n_losses;
+	uint64_t sent_ms;
+};
+
+/* Begins to watch, if this node has a filesystem that needs it. *server has to last. */
+void stall_watch(struct stall *s, const struct job *server);
+/* Follows grace_step(), and returns the same */
+int stall_step(struct stall *s, struct group *g);
 
 /* ---- probe.c ---- */
 

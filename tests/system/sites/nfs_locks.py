@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """nfs_locks.py: Linux clients that hold and want locks through different NFS servers, and what they outlast"""
 # reads: tests/system/sites/nfs_client.py
+import collections
 import concurrent.futures
 import pathlib
 import shlex
@@ -15,7 +16,7 @@ class Program:
     """nfs_client.py in a machine"""
 
     def __init__(self, c, machine, role, path):
-        self.machine, self.role, self.log = machine, role, f"/run/{role}.log"
+        self.machine, self.role, self.log = machine, role, f"/run/{role}-{pathlib.Path(path).name}.log"
         self.pid = machine.sh(f"python3 -ESB /run/client.py {role} {path} >{self.log} 2>&1 & echo $!").strip()
         c.wait(f"the {role} client has asked for {path}", self.lines, 90, 1)
 
@@ -26,19 +27,19 @@ class Program:
 class Clients:
     """Two machines. Each holds a lock through the first address, and tries to get the other's through the second."""
 
-    def __init__(self, c):
+    def __init__(self, c, machines=()):
+        """Without machines, it boots them in the sandbox"""
         self.c = c
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            self.machines = list(pool.map(self.boot, [linux.kernel()] * 2))
+            self.machines = list(pool.map(self.mount, machines or pool.map(linux.boot, [linux.kernel()] * 2)))
         one, other = self.machines
         self.busy, self.idle = Program(c, one, "busy", "/mnt/1/busy"), Program(c, other, "idle", "/mnt/1/idle")
         self.rivals = Program(c, other, "rival", "/mnt/2/busy"), Program(c, one, "rival", "/mnt/2/idle")
         self.expect_kept("at first")
 
     @staticmethod
-    def boot(kernel):
+    def mount(machine):
         """The page's command, but without mount.nfs"""
-        machine = linux.boot(kernel)
         text = (pathlib.Path(__file__).parent / "nfs_client.py").read_text()
         machine.sh(f"printf %s {shlex.quote(text)} >/run/client.py; modprobe nfsv4")
         for k, address in enumerate([FIRST, SECOND], 1):
@@ -77,6 +78,34 @@ class Clients:
             records = self.c.sh(at, f"cat /clusterfs/projects/{program.role}").split()
             assert list(map(int, records)) == list(map(int, program.lines()[1:-1]))
         self.c.wait("the rivals get the locks", lambda: all(one.lines()[-1] == "locked" for one in self.rivals), 30, 1)
+
+
+class Appenders:
+    """Both machines append to one file under a lock, each through another address"""
+
+    def __init__(self, clients):
+        self.c = clients.c
+        self.programs = [Program(self.c, machine, "append", f"/mnt/{k}/append")
+                         for k, machine in enumerate(clients.machines, 1)]
+
+    def lines(self):
+        lines = [program.lines() for program in self.programs]
+        assert not any(line.startswith("Traceback") for some in lines for line in some), [one[-9:] for one in lines]
+        return lines
+
+    def expect_going_on(self, when):
+        before = self.lines()
+        self.c.wait(f"{when}: both clients append",
+                    lambda: all(len(now) > len(then) + 2 for now, then in zip(self.lines(), before)), 90, 2)
+
+    def finish(self, at=1):
+        for program in self.programs:
+            program.machine.sh(f"kill -USR1 {program.pid}")
+        self.c.wait("the appends end", lambda: all(some[-1] == "done" for some in self.lines()), 30, 1)
+        acknowledged = collections.Counter(line for some in self.lines() for line in some[:-1])
+        found = collections.Counter(self.c.sh(at, "cat /clusterfs/projects/append").splitlines())
+        assert found == acknowledged, f"lost: {list(acknowledged - found)}, unexpected: {list(found - acknowledged)}"
+        return found.total()
 
 
 def planned_work(c, clients):
