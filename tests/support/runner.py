@@ -13,7 +13,7 @@
   tests/run --list            their names, the option that a test needs, and how long each tier should take
   tests/run --record          writes the wall and CPU seconds of each test's last pass into tests/times
   --allow-not-run             a test that cannot run on this machine does not fail the run
-  --release NAME              the same inside another Debian on this machine: bookworm, trixie, or
+  --release NAME              the same inside another Debian on this machine: bookworm, trixie, unstable, or
                               trixie-backports, which has Samba 4.25; tests/in-release runs other programs there
   --without NAME              leave out this test or directory
   --stop                      begin no more tests after the first failure

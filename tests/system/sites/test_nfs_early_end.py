@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Why ocf:cotdb:nfs lets no Ganesha end its grace period early (doc/design/pacemaker.md)
+"""Why ocf:cotdb:nfs lets no Ganesha end its grace period early (doc/design/nfs.md)
 
 Ganesha ends it when it has counted as many RECLAIM_COMPLETEs as it has records (nfs_try_lift_grace()). DESTROY_CLIENTID
 does not take a client off that count, so one that mounts again stands in for one that is absent. If the first half of

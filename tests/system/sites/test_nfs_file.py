@@ -2,6 +2,7 @@
 """Two NFS servers with a file as admins write it, on nodes without IPv6: no write is lost, and no access is widened"""
 import nfs41
 import nfs_cluster
+import page
 import setting_up
 from nfs_cluster import EXPORTS, FIRST, SECOND, holder, move, wait_served
 from nfs_users import client, opened
@@ -61,6 +62,13 @@ def check_reloads(c):
     c.wait("it is let in again", lambda: statuses("projects") == {nfs41.OK}, 10, 0.2)
 
 
+def check_removal(c):
+    for _, command in page.commands(nfs_cluster.PAGE["Remove it"]):
+        nfs_cluster.typed(c, command)
+    assert "nfs" not in c.sh(1, "cibadmin --query --scope configuration; ls /clusterfs/.cotdb")
+    assert c.fails(1, "pidof ganesha.nfsd") and c.fails(2, "pidof ganesha.nfsd")
+
+
 def test_own_blocks(disk, cluster):
     c = cluster(2, *setting_up.OPTIONS, "--fs", disk)
     for k in 1, 2:
@@ -79,3 +87,4 @@ def test_own_blocks(disk, cluster):
     assert [client(address).server for address in (FIRST, SECOND)] == [FIRST, SECOND]
     assert sorted(c.sh(k, "ss -Htln sport = :2049").split()[3::5]) == [FIRST + ":2049", SECOND + ":2049"]
     assert c.failures(1) == []
+    check_removal(c)
