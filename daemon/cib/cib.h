@@ -218,13 +218,19 @@ const char *cib_hands_off_text(enum cib_hands_off why);
 /* What Pacemaker has noted of a resource on a node (cib_status.c); nothing, if the CIB came without its status */
 struct cib_history {
 	bool is_probed, is_started, has_failed;
-	bool is_pending; /* a start, stop or probe has not ended */
-	bool is_stopped; /* the last action was a stop that has succeeded */
-	bool is_absent;	 /* ... was a probe that has found nothing */
-	bool is_unfit;	 /* an action has found that this node cannot run it: OCF_ERR_INSTALLED */
+	bool is_pending;   /* a start, stop or probe has not ended */
+	bool is_stopped;   /* the last action was a stop that has succeeded */
+	bool is_absent;	   /* ... was a probe that has found nothing */
+	bool is_unfit;	   /* an action has found that this node cannot run it: OCF_ERR_INSTALLED */
+	bool is_monitored; /* a recurring monitor has answered since the start */
+	/* The latest result is a failure. is_started can outlast that of a monitor. */
+	bool is_failing;
 	const char *degraded; /* the exit reason, while its monitor says so; lent by the CIB */
 	const char *failure;  /* the exit reason of the latest failure, or NULL; lent too */
 	int64_t changed_s;    /* when the last action's result changed, since 1970; 0: not known */
+	int64_t started_s;    /* the same for its start, unless a stop or a probe has followed */
+	int64_t failed_s;     /* the same for its latest failure */
+	uint64_t start_ms;    /* how long its start took */
 };
 struct cib_history cib_history(const struct cib_node *node, const struct cib_primitive *p);
 /* Also of a node that is offline */

@@ -28,8 +28,8 @@ static long call_of(const xmlNode *op)
 							       : number_of(op, "call-id", 0);
 }
 
-/* All results of a recurring monitor have one call-id, and a degraded one stays beside a later one */
-static const char *degraded_why(const xmlNode *last)
+/* All results of a recurring monitor have one call-id, and a degraded or failed one stays beside the others */
+static const xmlNode *newest_result(const xmlNode *last)
 {
 	const xmlNode *newest = last;
 
@@ -37,8 +37,23 @@ static const char *degraded_why(const xmlNode *last)
 		if (call_of(op) == call_of(last) &&
 		    number_of(op, "last-rc-change", 0) > number_of(newest, "last-rc-change", 0))
 			newest = op;
-	return number_of(newest, "rc-code", 0) == OCF_DEGRADED ? attr_of(newest, "exit-reason")
-							       : NULL;
+	return newest;
+}
+
+static void results_read(const xmlNode *last, struct cib_history *h)
+{
+	const xmlNode *newest = newest_result(last);
+
+	if (number_of(newest, "rc-code", 0) == OCF_DEGRADED)
+		h->degraded = attr_of(newest, "exit-reason");
+	h->is_failing = has_failed(newest);
+	h->is_monitored = number_of(last, "interval", 0) != 0;
+	FOR_EACH_CHILD (op, last->parent, "lrm_rsc_op") {
+		if (!attr_is(op, "operation", "start") || has_failed(op))
+			continue;
+		h->started_s = number_of(op, "last-rc-change", 0);
+		h->start_ms = (uint64_t)number_of(op, "exec-time", 0);
+	}
 }
 
 /* Such a failure bans the resource from no node. It has no fail count, so it stays in the history when it expires
@@ -63,6 +78,7 @@ struct cib_history cib_last_history(const struct cib_node *node, const struct ci
 			if (has_failed(op) && call_of(op) > failed_call) {
 				failed_call = call_of(op);
 				h.failure = attr_of(op, "exit-reason");
+				h.failed_s = number_of(op, "last-rc-change", 0);
 			}
 			if (last == NULL || call_of(op) > call_of(last))
 				last = op;
@@ -71,7 +87,7 @@ struct cib_history cib_last_history(const struct cib_node *node, const struct ci
 	if (last == NULL)
 		return h;
 	h.has_failed |= has_failed(last);
-	h.degraded = degraded_why(last);
+	results_read(last, &h);
 	h.changed_s = number_of(last, "last-rc-change", 0);
 	h.is_pending = call_of(last) == LONG_MAX;
 	h.is_probed = !h.is_pending || !is_probe(last);

@@ -30,6 +30,7 @@ TESTS += $(unit_tests)
 unit_tests += tests/unit/agent/test_agent_metadata
 unit_tests += tests/unit/daemon/cib/test_cib_check
 unit_tests += tests/unit/daemon/cib/test_cib_corosync
+unit_tests += tests/unit/daemon/cib/test_cib_followers
 unit_tests += tests/unit/daemon/cib/test_cib_link
 unit_tests += tests/unit/daemon/cib/test_cib_places
 unit_tests += tests/unit/daemon/cib/test_cib_read

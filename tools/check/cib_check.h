@@ -48,6 +48,8 @@ void check_cure_clone_max(const struct check *c, const struct cib_primitive *p);
 void check_places(const struct check *c, const struct cib_primitive *cotdb);
 /* Checks the resources around the daemon: filesystem, smbd and addresses */
 void check_service(const struct check *c);
+/* Checks the resources of ocf:cotdb:nfs and ocf:cotdb:events */
+void check_followers(const struct check *c);
 /* Reports the orders that make addresses wait for smbd on all nodes. is_with_smbd: by primitive */
 void check_start_orders(const struct check *c, const struct cib_primitive *smbd,
 			const bool *is_with_smbd);

@@ -299,4 +299,5 @@ void cib_check(const struct cib *cib, const struct cib_corosync *corosync,
 		check_places(&c, first);
 	check_old(&c);
 	check_service(&c);
+	check_followers(&c);
 }

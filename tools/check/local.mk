@@ -7,6 +7,7 @@ libcheck_a_SOURCES = \
 	tools/check/cib_failures.c \
 	tools/check/cib_filesystem.c tools/check/cib_filesystem.h \
 	tools/check/cib_fix_op.c \
+	tools/check/cib_following.c \
 	tools/check/cib_old.c \
 	tools/check/cib_places.c \
 	tools/check/cib_resource.c \

@@ -13,6 +13,9 @@
  *                                "missing": { "resource": "p_smbd", "has_failed": false } (null: none) }, ... ],
  *                   "is_joining": false (true: this node has not received the cluster's CIB yet),
  *                   "cotdb", "smbd": RESOURCE (null: none), "addresses": [ RESOURCE, ... ],
+ *                   "followers": [ { "resource": "p_ip1_nfs", "agent": "nfs" | "events", "node": "node1" (where it should run),
+ *                                    "state": "runs" | "restarted" | "degraded" | "failed" | "stopped",
+ *                                    "why": "its exit reason", "for_ms": 5000 }, ... ],
  *                   "unfinished_setup": "cotdb setup ..." (the command that finishes it; null: there is none) } },
  *     or { "pacemaker_error": "why" }
  *     (RESOURCE: { "resource": "c_smbd", "is_disabled": false, "is_held": false (disabled by cotdb setup),

@@ -3,9 +3,11 @@
 #include "config.h"
 #include "survey.h"
 
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <time.h>
+#include "daemon/cib/cib_followers.h"
 #include "daemon/cib/cib_xml.h"
 #include "lib/exit_reason.h"
 #include "lib/veto.h"
@@ -218,6 +220,37 @@ static json *resource_json(const struct cib *cib, const struct cib_primitive *p)
 	return to;
 }
 
+static void followers_add(json *list, const struct cib *cib)
+{
+	static const char *const states[] = { [CIB_FOLLOWER_RUNS] = "runs",
+					      [CIB_FOLLOWER_RESTARTED] = "restarted",
+					      [CIB_FOLLOWER_DEGRADED] = "degraded",
+					      [CIB_FOLLOWER_FAILED] = "failed",
+					      [CIB_FOLLOWER_STOPPED] = "stopped" };
+	const int64_t now_s = time(NULL);
+	size_t n;
+	struct cib_follower *all = cib_followers(cib, &n);
+
+	if (all == NULL)
+		abort();
+	for (const struct cib_follower *one = all; one < all + n; one++) {
+		json *to = json_object_new_object();
+
+		add_text(to, "resource", one->p->id);
+		add_text(to, "agent", one->p->type);
+		add_text(to, "node", one->node->name);
+		add_text(to, "state", states[one->state]);
+		add_text(to, "why", one->why);
+		/* The other node's clock may be ahead */
+		if (one->since_s > 0)
+			add_number(to, "for_ms",
+				   one->since_s < now_s ? (uint64_t)(now_s - one->since_s) * 1000
+							: 0);
+		json_object_array_add(list, to);
+	}
+	free(all);
+}
+
 json *survey_pacemaker(const struct cib *cib)
 {
 	json *to = json_object_new_object(), *nodes = json_object_new_array();
@@ -242,6 +275,7 @@ json *survey_pacemaker(const struct cib *cib)
 	json_object_object_add(to, "smbd", smbd != NULL ? resource_json(cib, smbd) : NULL);
 	add_bool(to, "is_joining", !has_joined(cib));
 	json_object_object_add(to, "addresses", addresses);
+	followers_add(add_list(to, "followers"), cib);
 	add_text(to, "unfinished_setup", setup_command(cib));
 	return to;
 }

@@ -74,6 +74,7 @@ libcommand_a_SOURCES = \
 	tools/cotdb/health/judge_daemons.c \
 	tools/cotdb/health/judge_databases.c \
 	tools/cotdb/health/judge_file_ids.c \
+	tools/cotdb/health/judge_followers.c \
 	tools/cotdb/health/judge_nodes.c \
 	tools/cotdb/health/judge_samba.c \
 	tools/cotdb/health/judge_serving.c \

@@ -111,6 +111,10 @@ static void head(const struct example *e, enum layout_tool tool)
 	printf(is_crm ? "#\n#     crm configure load update %s.crm\n" : "#\n#     sh %s.pcs\n",
 	       name);
 	printf("#     %s\n#\n", e->next);
+	if (is_crm && (e->add == nfs_add || e->add == events_add))
+		puts("# crmsh 4.4 warns of an unknown attribute 'critical', and loads the file. "
+		     "Keep it: "
+		     "Pacemaker knows it.");
 	if (e->see == NULL)
 		puts("# Needed before: fencing, with a device for each node, and "
 		     "stonith-enabled=true.");

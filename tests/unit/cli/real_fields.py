@@ -24,13 +24,15 @@ STOPPED = "".join(f"""<lrm_resource id="{name}"><lrm_rsc_op operation="stop" cal
 DEGRADED = "".join(f"""<lrm_resource id="{name}">
     <lrm_rsc_op operation="monitor" interval="1" call-id="2" rc-code="0" last-rc-change="{ok_s}"/>
     <lrm_rsc_op operation="monitor" interval="1" call-id="2" rc-code="190" last-rc-change="5" exit-reason="full"/>
-    </lrm_resource>""" for name, ok_s in (("p_cotdb", 4), ("p_smbd", 6)))
+    </lrm_resource>""" for name, ok_s in (("p_cotdb", 4), ("p_smbd", 6))) + """<lrm_resource id="p_events">
+    <lrm_rsc_op operation="start" call-id="3" rc-code="1" last-rc-change="5" exit-reason="no"/></lrm_resource>"""
 CIB = f"""<cib><configuration><nodes><node id="1" uname="node1"/><node id="2" uname="node2"/></nodes><resources>
     <clone id="c_cotdb"><primitive id="p_cotdb" class="ocf" provider="cotdb" type="cotdbd"/></clone>
     <clone id="c_smbd"><primitive id="p_smbd" class="ocf" provider="cotdb" type="smbd">
       <instance_attributes><nvpair name="winbindd" value="true"/></instance_attributes></primitive></clone>
     <primitive id="p_ip" class="ocf" provider="heartbeat" type="IPaddr2">
       <instance_attributes><nvpair name="ip" value="192.0.2.210"/></instance_attributes></primitive>
+    <clone id="c_events"><primitive id="p_events" class="ocf" provider="cotdb" type="events"/></clone>
     <primitive id="p_old" class="ocf" provider="heartbeat" type="Filesystem">
       <instance_attributes><nvpair name="directory" value="/old"/></instance_attributes></primitive>
   </resources><constraints><rsc_location id="l_old" rsc="p_old" node="node2" score="-INFINITY"/></constraints>

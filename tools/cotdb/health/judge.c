@@ -331,6 +331,7 @@ json *health_judge(json *facts)
 		judge_nodes(&j);
 		judge_daemons(&j);
 		judge_samba(&j);
+		judge_followers(&j);
 		judge_databases(&j);
 		judge_serving(&j);
 		judge_agreement(&j);

@@ -16,7 +16,8 @@ struct judge {
 	json *problems[PROBLEM_COUNT];	    /* a list for each */
 	json *cases;			    /* the same problems, by what tells them apart */
 	json *unknown, *not_tested, *notes; /* sentences */
-	bool is_pending; /* a node is retesting after a change, or an address is moving */
+	/* A node is retesting after a change, or an address or its follower is moving */
+	bool is_pending;
 };
 
 /* Whether both texts are known, and differ */
@@ -71,6 +72,7 @@ void names_add(struct names *names, const char *name);
 void judge_nodes(struct judge *j);
 void judge_daemons(struct judge *j);
 void judge_samba(struct judge *j);
+void judge_followers(struct judge *j);
 void judge_clocks(struct judge *j);
 void judge_databases(struct judge *j);
 void judge_serving(struct judge *j);
