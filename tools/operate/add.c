@@ -112,6 +112,26 @@ static void steps_add(struct operation *o, const struct service_addresses *all, 
 
 /* ---- the change ---- */
 
+/* Where other addresses have an NFS server, clients of the server's name expect one on each */
+static void nfs_judge(struct operation *o, json *step)
+{
+	json *alone = json_object_new_array();
+	bool has_any = false, has_own = false;
+
+	json_object_array_add(alone, json_object_get(step));
+	FOR_EACH_PRIMITIVE (p, o->state.cib) {
+		has_any |= cib_is_nfs(p);
+		has_own |= cib_is_nfs(p) && goes_with_addresses(p, alone);
+	}
+	json_object_put(alone);
+	add_bool(step, "lacks_nfs", has_any && !has_own);
+	if (has_any && !has_own)
+		say(o,
+		    "Note: %s gets no NFS server. To add one, load a paragraph "
+		    "of the example nfs.crm or nfs.pcs for %s, as nfs.md says.",
+		    field_text(step, "address", ""), field_text(step, "resource", ""));
+}
+
 static int effect_judge(struct operation *o, const struct transition *f, json *steps)
 {
 	const struct cib *cib = o->state.cib;
@@ -129,6 +149,7 @@ static int effect_judge(struct operation *o, const struct transition *f, json *s
 		    field_text(step, "interface", ""), id,
 		    field(step, "node") != NULL ? "start it on " : "not start it now",
 		    field_text(step, "node", ""));
+		nfs_judge(o, step);
 	}
 	return others_report(o, f, steps);
 }
@@ -138,10 +159,14 @@ static int change_run(struct operation *o, xmlDoc *after, json *steps)
 	char why[WHY_SIZE];
 	int code;
 
+	followers_record(o);
 	if (!pacemaker_change(o, o->state.cib->doc, after, why))
 		return tool_fail(o->t, TOOL_EXIT_FAILED, "cannot add the addresses: %s", why);
 	if ((code = addresses_prove(o, steps)) != 0)
 		return code;
+	FOR_EACH_PRIMITIVE (p, o->state.cib)
+		if (goes_with_addresses(p, steps))
+			follower_expect(o, p->id);
 	FOR_EACH_IN (step, steps)
 		say(o, "%s is %s%s.", field_text(step, "address", ""),
 		    field(step, "node") != NULL ? "on " : "configured, and not started yet",

@@ -100,6 +100,8 @@ int addresses_balance(struct operation *o)
 		return tool_fail(o->t, TOOL_EXIT_FAILED,
 				 "Pacemaker moves nothing in maintenance-mode; end that first");
 	code = balance(o, moves, is_gentle(o), true);
+	if (code == 0)
+		code = followers_await(o, "the addresses have moved, but " FOLLOWERS_FAILURE);
 	has_moves = json_object_array_length(moves) > 0;
 	if (code == 0 && !field_bool(o->report, "is_even", false))
 		say(o,

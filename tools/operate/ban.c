@@ -8,6 +8,10 @@
  * "starts", each with its node, and the affected "clients", also as "lines" of text. A hold is in the cluster from that
  * line on, until standard input ends. The line has its "id", its "end" and the "command" that removes it, which is needed
  * unless the exit code is 0.
+ *
+ *   cotdb-operate --ban await RESOURCE 'FOLLOWER...' TIMEOUT_MS SOCKET
+ *
+ * This waits for the "followers" of a plan: the NFS servers and event scripts that ran, and that the ban has stopped.
  */
 #include "config.h"
 #include "operate.h"
@@ -42,6 +46,7 @@ static int plan_report(struct operation *o, const struct hold *h)
 	json_object_object_add(o->report, "starts", json_object_new_object());
 	FOR_EACH_ACTION (op, &f, "rsc_op")
 		action_report(op, o->report);
+	followers_record(o);
 	if (is_made) {
 		clients_report_forecast(o, &f);
 		json_object_object_add(o->report, "lines",
@@ -61,12 +66,27 @@ static int ban_run(struct operation *o, struct hold *h, const char *mode, const 
 	return is_same(mode, "hold") ? hold_begin(o, h) : plan_report(o, h);
 }
 
+static int followers_serve(struct operation *o, char *ids)
+{
+	char *rest = NULL;
+	int code;
+
+	for (char *id = strtok_r(ids, " ", &rest); id != NULL; id = strtok_r(NULL, " ", &rest))
+		follower_expect(o, id);
+	code = followers_await(o, FOLLOWERS_FAILURE);
+	add_text(o->report, "error", code != 0 ? o->t->failure->text : NULL);
+	puts(json_object_to_json_string(o->report));
+	return 0;
+}
+
 int ban_serve(struct operation *o, const char *mode, const char *resource, char *nodes)
 {
 	char why[WHY_SIZE], *rest = NULL;
 	struct hold h;
 	int code;
 
+	if (is_same(mode, "await"))
+		return followers_serve(o, nodes);
 	hold_init(o, &h, WAITS);
 	for (char *node = strtok_r(nodes, " ", &rest); node != NULL;
 	     node = strtok_r(NULL, " ", &rest))

@@ -134,17 +134,19 @@ json *clients_describe(json *clients)
 	json *lines = json_object_new_array();
 
 	if (field(clients, "unknown") != NULL)
-		list_add_text(lines, "It is unknown which clients have open files or locks: %s.",
+		list_add_text(lines,
+			      "It is unknown which SMB clients have open files or locks: %s.",
 			      field_text(clients, "unknown", ""));
 	else if (n == 0)
-		list_add_text(lines, "No affected client has open files that are not persistent.");
+		list_add_text(lines,
+			      "No affected SMB client has open files that are not persistent.");
 	else
 		list_add_text(
 		    lines,
 		    "%" PRIu64
-		    " affected %s open files that are not persistent, and may lose them%s",
+		    " affected SMB %s open files that are not persistent, and may lose them%s",
 		    n, n == 1 ? "client has" : "clients have",
-		    n_named > 0 ? ". Locks at risk:" : ". None has locks.");
+		    n_named > 0 ? ". Locks at risk:" : ". Samba knows of no locks.");
 	for (size_t i = 0; i < n_named && i < PRINTED_MAX; i++)
 		client_describe(field_at(clients, "list", i), lines);
 	if (n_named > PRINTED_MAX)
@@ -170,6 +172,8 @@ json *clients_describe(json *clients)
 		    "%" PRIu64
 		    " %s a node's own address, and cannot reconnect until that node is back.",
 		    n_fixed, n_fixed == 1 ? "client uses" : "clients use");
+	if (field_bool(clients, "pauses_nfs", false))
+		list_add_text(lines, NFS_PAUSE);
 	return lines;
 }
 
@@ -181,6 +185,7 @@ void clients_report(struct operation *o, json *nodes, json *addresses)
 	bool is_known = census_take(o, &c, &v);
 
 	add_text(clients, "unknown", is_known ? NULL : v.why);
+	add_bool(clients, "pauses_nfs", nfs_runs_with(o, nodes, addresses));
 	if (is_known)
 		census_report(o, &c, clients);
 	census_end(&c);

@@ -145,13 +145,15 @@ static int plan_run(struct operation *o, const struct spread *s, json *moves, bo
 	struct hold h;
 	int code;
 
-	hold_init(o, &h, stays_empty ? 2 : 1 + grace_waits(o));
+	hold_init(o, &h, stays_empty ? 3 : 2 + grace_waits(o));
 	hold_claim(o, &h);
 	code = spread_begin(s, &h);
 	if (code == 0 && stays_empty)
 		code = stay_empty_begin(o);
 	if (code == 0)
 		code = await(o, have_moved, moves, failure);
+	if (code == 0)
+		code = followers_await(o, "the addresses have left, but " FOLLOWERS_FAILURE);
 	if (code == 0 && waits && !stays_empty)
 		code = clients_await(o, NULL);
 	code = hold_end(o, &h, code);
@@ -198,7 +200,7 @@ int addresses_empty(struct operation *o)
 	return code;
 }
 
-/* It moves nothing, so it need not wait for Pacemaker or for another command */
+/* It moves nothing itself, so it need not wait for Pacemaker or for another command. But an address may prefer the node. */
 int addresses_allow(struct operation *o)
 {
 	const struct cib_node *n;
@@ -209,6 +211,10 @@ int addresses_allow(struct operation *o)
 		return code;
 	if (!cluster_state_read(o, why))
 		return tool_fail(o->t, TOOL_EXIT_FAILED, "%s", why);
-	code = node_find(o, &n);
-	return code != 0 ? code : stay_empty_end(o, n);
+	if ((code = node_find(o, &n)) != 0)
+		return code;
+	if (node_stays_empty(n) && !is_dry_run(o))
+		followers_record(o);
+	code = stay_empty_end(o, n);
+	return code != 0 ? code : followers_await(o, FOLLOWERS_FAILURE);
 }

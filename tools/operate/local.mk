@@ -10,6 +10,7 @@ cotdb_operate_SOURCES = \
 	tools/operate/disconnect.c \
 	tools/operate/dns_name.c \
 	tools/operate/empty.c \
+	tools/operate/followers.c \
 	tools/operate/gate.c \
 	tools/operate/main.c \
 	tools/operate/node_clients.c tools/operate/node_clients.h \

@@ -147,7 +147,11 @@ static int addresses_change(struct operation *o)
 	code = is_add ? addresses_add(o) : addresses_remove(o);
 	if (code == 0 || (!is_add && are_deleted(o)))
 		dns_follow(o, is_add);
-	return code;
+	if (code != 0)
+		return code;
+	return followers_await(
+	    o, is_add ? "the addresses were added, but not all resources have started"
+		      : "the addresses were removed, but " FOLLOWERS_FAILURE);
 }
 
 static int command_run(struct operation *o)

@@ -30,6 +30,20 @@ void keeping_remarks_print(struct operation *o);
 /* Sets the "user" of each element of the list from its "uid" */
 void users_add(json *list);
 
+/* ---- followers.c: the resources of ocf:cotdb:nfs and ocf:cotdb:events ---- */
+
+#define FOLLOWERS_FAILURE "not all resources are back"
+/* Whether an NFS server runs on one of these nodes or addresses; if both lists are NULL, anywhere */
+bool nfs_runs_with(const struct operation *o, json *nodes, json *addresses);
+/* Names those that have failed already */
+void followers_announce(struct operation *o);
+/* Sets the report's "followers" to those that run, before a change */
+void followers_record(struct operation *o);
+/* Adds one that is no clone, and has yet to start */
+void follower_expect(struct operation *o, const char *id);
+/* Waits until these run where they should, and then records them anew. If there are any, it reads o->state again. */
+int followers_await(struct operation *o, const char *failure);
+
 /* ---- disconnect.c: the clients of a node whose addresses have left ---- */
 
 static inline bool is_gentle(const struct operation *o)

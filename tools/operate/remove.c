@@ -247,6 +247,7 @@ static int change_run(struct operation *o, json *steps)
 	struct hold h;
 	int code = 0;
 
+	followers_record(o);
 	hold_init(o, &h, 1);
 	FOR_EACH_IN (step, steps)
 		hold_add(&h, field_text(step, "resource", ""), NULL, "-INFINITY");

@@ -20,6 +20,7 @@
 
 #include <stdlib.h>
 #include <strings.h>
+#include "daemon/cib/cib_followers.h"
 #include "lib/monotonic.h"
 
 /* ---- what may be restarted ---- */
@@ -195,7 +196,8 @@ static bool is_in_plan(const struct operation *o, const char *id)
 	return false;
 }
 
-/* Adds to the step's "also_stops". is_accepted: the admin has accepted the plan. */
+/* Adds to the step's "also_stops". is_accepted: the admin has accepted the plan. That covers a follower which has
+ * recovered since. */
 static int others_judge(struct operation *o, struct hold *h, json *step, bool is_accepted)
 {
 	json *others = field(step, "also_stops");
@@ -205,9 +207,11 @@ static int others_judge(struct operation *o, struct hold *h, json *step, bool is
 	if (others == NULL)
 		others = add_list(step, "also_stops");
 	for (const struct failover_effect *x = e.list; x < e.list + e.n && code == 0; x++) {
-		if (other_of(&o->state, x) == NULL || list_has(others, x->resource))
+		const struct cib_primitive *p = other_of(&o->state, x);
+
+		if (p == NULL || list_has(others, x->resource))
 			continue;
-		if (is_accepted && !is_in_plan(o, x->resource))
+		if (is_accepted && !is_in_plan(o, x->resource) && !cib_is_follower(p))
 			code = tool_fail(o->t, TOOL_EXIT_FAILED,
 					 "cannot restart %s: Pacemaker would now also %s %s, which "
 					 "the plan does not name; run this command again",
@@ -317,6 +321,7 @@ static int plan_make(struct operation *o, json *steps)
 	if (code != 0)
 		return code;
 	faults_accept(o);
+	followers_announce(o);
 	if (update_is_together(o) && list_at(steps, 0) == NULL) {
 		clients_report(o, NULL, NULL);
 		return 0;
@@ -458,6 +463,8 @@ static int node_empty(struct operation *o, const struct cib_node *n, struct hold
 		say(o, "%s: emptying", name);
 		code = await(o, is_vacated, step, failure);
 	}
+	if (code == 0)
+		code = followers_await(o, failure);
 	if (code == 0) {
 		moves_note(o);
 		code = clients_disconnect(o, cib_node_named(o->state.cib, name), step, NULL);
@@ -488,7 +495,7 @@ static int node_empty_and_restart(struct operation *o, const struct cib_node *n,
 	struct hold h;
 	int code;
 
-	hold_init(o, &h, 2 + grace_waits(o));
+	hold_init(o, &h, 3 + grace_waits(o));
 	o->outer_hold = &h;
 	code = node_empty(o, n, &h, step);
 	if (code == 0 && (n = step_node(o, step)) != NULL && (code = update_check(o)) == 0)
@@ -506,6 +513,7 @@ static int step_run(struct operation *o, json *step)
 
 	if (code != 0 || (n = step_node(o, step)) == NULL || (code = update_check(o)) != 0)
 		return code;
+	followers_record(o);
 	code = restart_empties(o) && field(step, "outage") == NULL && node_is_emptied(o, n)
 		   ? node_empty_and_restart(o, n, step)
 		   : node_restart(o, n, step);
@@ -519,7 +527,7 @@ static int step_run(struct operation *o, json *step)
 	    : cluster_state_node(o, n)->role == ROLE_PASSIVE ? "is ready to take over"
 							     : "serves users",
 	    (double)(monotonic_ms() - begin_ms) / 1000, field_text(step, "version", "?"));
-	return 0;
+	return followers_await(o, FOLLOWERS_FAILURE);
 }
 
 /* ---- all nodes ---- */

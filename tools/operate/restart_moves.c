@@ -223,6 +223,8 @@ int moves_conclude(struct operation *o)
 
 	if (code == 0 && restart_empties(o) && field_count(o->report, "nodes") > 0)
 		code = moves_balance(o);
+	if (code == 0)
+		code = followers_await(o, "the nodes are restarted, but " FOLLOWERS_FAILURE);
 	if (code != 0)
 		return code;
 	moves_note(o);

@@ -21,7 +21,7 @@ static void companions_print(const struct spread *s, const struct cib_primitive 
 
 void spread_print(const struct spread *s, json *moves)
 {
-	json *addresses = json_object_new_array();
+	json *moving = json_object_new_array(), *addresses = json_object_new_array();
 
 	FOR_EACH_PRIMITIVE (p, s->cib) {
 		const struct unit *u =
@@ -45,6 +45,7 @@ void spread_print(const struct spread *s, json *moves)
 		    field_text(move, "from", "?"), field_text(move, "to", "?"), text);
 		free(text);
 		companions_print(s, p, move);
+		json_object_array_add(moving, json_object_new_string(address_of(p)));
 		if (!count.are_kept && !s->spares_clients)
 			json_object_array_add(addresses, json_object_new_string(address_of(p)));
 	}
@@ -52,7 +53,12 @@ void spread_print(const struct spread *s, json *moves)
 		keeping_remarks_print(s->o);
 	if (json_object_array_length(addresses) > 0)
 		clients_report(s->o, NULL, addresses);
+	if (nfs_runs_with(s->o, NULL, moving) && !nfs_runs_with(s->o, NULL, addresses))
+		say(s->o, NFS_PAUSE);
+	if (list_at(moves, 0) != NULL)
+		followers_announce(s->o);
 	json_object_put(addresses);
+	json_object_put(moving);
 }
 
 bool have_moved(struct operation *o, const void *moves, struct verdict *v)
@@ -112,5 +118,6 @@ int spread_begin(const struct spread *s, struct hold *h)
 
 	if (code != 0 || (is_gentle(s->o) && (code = gentleness_check(s)) != 0))
 		return code;
+	followers_record(s->o);
 	return hold_begin(s->o, h);
 }

@@ -402,11 +402,12 @@ int update_run(struct operation *o)
 	json_object_put(now);
 	if (code != 0 || (code = together_begin(o, plan)) != 0)
 		return code;
+	followers_record(o);
 	say(o, "All nodes: restarting; Pacemaker finishes this even if you interrupt");
 	code = await(o, all_are_updated, NULL, "the update of Samba is unfinished");
 	add_text(plan, "result", code == 0 ? "restarted" : "unfinished");
 	if (code == 0)
 		say(o, "All nodes: restarted, with Samba %s",
 		    smbd_claim_brief(field_text(plan, "version", "?")));
-	return code;
+	return code != 0 ? code : followers_await(o, "Samba is updated, but " FOLLOWERS_FAILURE);
 }

@@ -28,6 +28,12 @@ void forecast_disturbances(struct setup *s, xmlDoc *after, const struct texts *e
 			texts_add_once(&s->plan, step);
 		free(step);
 	}
+	for (const struct failover_effect *e = effects.list; e < effects.list + effects.n; e++) {
+		const struct cib_primitive *p = primitive_named(planned, e->resource);
+
+		if (p != NULL && cib_is_nfs(p))
+			texts_add_once(&s->plan, NFS_PAUSE);
+	}
 	failover_effects_free(&effects);
 	cib_free(planned);
 }

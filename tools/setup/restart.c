@@ -35,6 +35,9 @@ void restart_plan(struct setup *s)
 	if (!s->restarts_smbd)
 		return;
 	texts_add(&s->plan, "Pacemaker: restart smbd on all nodes, which disconnects all clients");
+	FOR_EACH_PRIMITIVE (p, s->cib)
+		if (cib_is_nfs(p) && node_running(s->cib, p) != NULL)
+			texts_add_once(&s->plan, NFS_PAUSE);
 	if (cib_hands_off(s->cib, s->owned.smbd, NULL) != CIB_MANAGED)
 		setup_refuse(s, "Pacemaker would not restart smbd; end the maintenance first");
 	updates_refuse(s);

@@ -4,7 +4,11 @@
 #include "compare.h"
 
 #include <stdlib.h>
+#include "daemon/cib/cib_followers.h"
 #include "daemon/cib/cib_graph.h"
+
+#define FOLLOWERS_LEFT                                                                             \
+	"the resources for NFS or for event scripts cannot run without the file server"
 
 static bool is_foreign(const struct texts *own, const char *id)
 {
@@ -91,6 +95,43 @@ static void stop_plan(struct setup *s, const struct texts *own)
 	forecast_disturbances(s, s->after, own);
 }
 
+/* What to type to remove the NFS servers and the event scripts, which would fail without the file server. Both programs
+ * delete their constraints too, and a clone with its primitive. The caller frees it; NULL: there are none. */
+static char *followers_advice(const struct cib *cib)
+{
+	struct texts ids = { .n = 0 };
+	char *all, *advice;
+
+	for (size_t i = 0; i < cib->n_primitives; i++)
+		if (cib_is_follower(&cib->primitives[i]))
+			texts_add(&ids, "%s", cib->primitives[i].id);
+	if (ids.n == 0)
+		return NULL;
+	all = texts_join(&ids, " ");
+	advice =
+	    text_format("crm resource stop %s && crm_resource --wait && crm configure delete %s; "
+			"with pcs: for id in %s; do pcs resource delete $id; done",
+			all, all, all);
+	free(all);
+	texts_free(&ids);
+	return advice;
+}
+
+/* Returns whether there are any */
+static bool followers_plan(struct setup *s)
+{
+	char *advice = followers_advice(s->cib);
+
+	if (advice == NULL)
+		return false;
+	if (s->stage != SETUP_NEW)
+		setup_refuse(s, FOLLOWERS_LEFT "; first remove them: %s", advice);
+	else
+		texts_add(&s->notes, "Warning: " FOLLOWERS_LEFT "; remove them: %s", advice);
+	free(advice);
+	return true;
+}
+
 static void resources_plan(struct setup *s)
 {
 	struct texts own = { .n = 0 };
@@ -123,7 +164,7 @@ void undo_plan(struct setup *s)
 	if (s->is_local && !s->is_dry && is_prepared && s->stage != SETUP_NEW &&
 	    !cib_keeps_cotdb_off(s->cib, s->node))
 		setup_refuse(s, "Pacemaker still has cotdb; run cotdb setup --undo first");
-	if (!s->is_local && s->stage != SETUP_NEW)
+	if (!s->is_local && !followers_plan(s) && s->stage != SETUP_NEW)
 		resources_plan(s);
 	if (!s->is_local)
 		unfinished_find(s);

@@ -197,6 +197,13 @@ class Failover:
         pacemaker.settle(self.job)
         return target, pacemaker.locate(self.job, self.resource)
 
+    def followers_await(self) -> None:
+        if not self.effect.followers:
+            return
+        self.progress.show(f"Waiting for {', '.join(self.effect.followers)}")
+        if reason := pacemaker.Ban(self.job, self.resource, []).followers_await(self.effect.followers):
+            self.findings.add(finding("failover-failed", address=self.address, reason=reason))
+
     def run(self, share: Share, node: Route) -> dict | None:
         """The report's part, if the address has moved. The share is writable through that node."""
         try:
@@ -218,8 +225,10 @@ class Failover:
             target, now_on = self.move(source)
             self.progress.show("Waiting for the client")
             os.write(stop_write, b"\n")
+            waited_ms = round(waited(worker) * 1000)
+            self.followers_await()
             return {"address": self.address, "resource": self.resource, "share": share.label, "from": source,
-                    "to": target, "now_on": now_on, "waited_ms": round(waited(worker) * 1000),
+                    "to": target, "now_on": now_on, "waited_ms": waited_ms,
                     "kept_connections": self.kept, "transferred_bytes": self.transfer.transferred_bytes,
                     "clients": self.effect.clients}
         except pacemaker.NoBan as e:

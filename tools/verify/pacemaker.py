@@ -11,6 +11,8 @@ from xml.etree import ElementTree
 
 from .job import Error, Job, run
 
+WATCH_MS = 45000    # for which tools/operate/followers.c may watch a server that has started slowly
+
 
 def cib_read(job: Job, *options: str) -> ElementTree.Element:
     return ElementTree.fromstring(run(["cibadmin", "--query", *options], job.timeout_s))
@@ -47,6 +49,7 @@ class Effect:
     starts: dict[str, str] = field(default_factory=dict)    # where it starts or promotes which
     clients: dict = field(default_factory=dict)             # whom it hurts
     lines: list[str] = field(default_factory=list)          # the same as text
+    followers: list[str] = field(default_factory=list)      # the NFS servers and event scripts that have to come back
 
 
 class Ban:
@@ -54,28 +57,43 @@ class Ban:
     removes the constraint also if verify is killed."""
 
     def __init__(self, job: Job, resource: str, nodes: list[str]) -> None:
-        self.arguments = resource, " ".join(nodes), str(job.timeout_ms), job.socket
+        self.resource, self.nodes, self.job = resource, nodes, job
         self.process: subprocess.Popen | None = None
         self.answer: dict = {}
 
-    def ask(self, mode: str) -> None:
+    def ask(self, mode: str, words: list[str], timeout_ms: int) -> None:
         program = os.path.abspath(os.path.dirname(sys.argv[0]) + "/cotdb-operate")
-        self.process = subprocess.Popen([program, "--ban", mode, *self.arguments], stdin=subprocess.PIPE,
-                                        stdout=subprocess.PIPE, stderr=subprocess.DEVNULL, cwd="/",
-                                        start_new_session=True, encoding="utf-8", errors="replace")
+        argv = [program, "--ban", mode, self.resource, " ".join(words), str(timeout_ms), self.job.socket]
+        self.process = subprocess.Popen(argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
+                                        cwd="/", start_new_session=True, encoding="utf-8", errors="replace")
         self.answer = json.loads(self.process.stdout.readline() or "{}")
         if error := self.answer.get("error", "cotdb-operate has ended without an answer"):
             raise NoBan(error)
 
     def effect(self) -> Effect:
         try:
-            self.ask("plan")
+            self.ask("plan", self.nodes, self.job.timeout_ms)
         finally:
             self.remove()
-        return Effect(set(self.answer["stops"]), self.answer["starts"], self.answer["clients"], self.answer["lines"])
+        stops = set(self.answer["stops"])
+        followers = [one["resource"] for one in self.answer["followers"]
+                     if one["resource"] in stops and not one["is_degraded"]]
+        return Effect(stops, self.answer["starts"], self.answer["clients"], self.answer["lines"], followers)
 
     def add(self) -> None:
-        self.ask("hold")
+        self.ask("hold", self.nodes, self.job.timeout_ms)
+
+    def followers_await(self, followers: list[str]) -> str | None:
+        """Why they are not back, or None"""
+        try:
+            self.ask("await", followers, round(self.job.patience_s * 1000) + WATCH_MS)
+        except NoBan as e:
+            return str(e)
+        finally:
+            if self.process:
+                self.process.terminate()    # after an interrupt; it has nothing to remove
+            self.remove()
+        return None
 
     def remove(self) -> dict | None:
         """The constraint's id, end and command, if it is left"""

@@ -52,10 +52,10 @@ def check_clients(c):
     assert at_risk(cotdb(c, 2, f"addresses remove --dry-run {here}")) == (1, {odd: 2})
     said = c.sh(2, f"cotdb {PLAN} {c.name(1)}", 120)
     print(said)
-    for words in "2 affected clients", f"(user {smbd.USER}) at {here}", "/%s??2J\n", "1 client uses a node's own":
+    for words in "2 affected SMB clients", f"(user {smbd.USER}) at {here}", "/%s??2J\n", "1 client uses a node's own":
         assert words in said
     c.writekey(1, "brlock.tdb", "k" * 24, "unreadable")
-    assert "It is unknown which clients" in c.sh(2, f"cotdb addresses remove --dry-run {here}", 120)
+    assert "It is unknown which SMB clients" in c.sh(2, f"cotdb addresses remove --dry-run {here}", 120)
     c.sh(1, "ctdb deletekey brlock.tdb " + "k" * 24)
     for one in *holders, direct, idle:
         one.disconnect()

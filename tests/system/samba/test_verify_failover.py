@@ -36,7 +36,7 @@ def check_move(c):
     holders = [client(address, address) for address in smbd.ADDRESSES]
     done = answer(c, "no")
     before_question = done.stdout.partition("Type yes")[0]
-    assert "1 affected client has" in before_question and f"1 lock on /clusterfs/share/{ADDRESS}" in before_question
+    assert "1 affected SMB client has" in before_question and f"1 lock on /clusterfs/share/{ADDRESS}" in before_question
     for holder in holders:
         holder.close()
         holder.disconnect()
