@@ -43,6 +43,8 @@ ELSEWHERE = {
     "samba/test_verify_domain.py": ("verify/name-unresolved", "net ads dns"),
     "samba/test_verify_write_once.py": ("verify/delete-denied", "verify/reopen-denied", "verify/files-recycled"),
     "sites/test_nfs.py": ("check/nfs-locks", "check/nfs-exposes", "check/nfs-unchecked"),
+    "sites/test_nfs_operate.py": ("health/nfs-down", "health/scripts-failing", "check/failure-spreads",
+                                  "check/nfs-directories", "crm_resource --cleanup", "crm_resource --constraints"),
     "vm/long-lro": ("check/lro-on", "ethtool -K"),
     "vm/long-systemd-watchdog": ("check/watchdog-timeout",),
     "samba/test-migrate": ("cotdb migrate",)}
@@ -107,6 +109,8 @@ def test_each_problem_has_its_own_command_tried():
 def test_lists_are_current():
     fixes = fix_texts.fixes()
     assert excuses() - set(fixes) - printed_commands() == set(), "nothing prints these"
-    assert excuses() & claims() == set(), "these are tried"
+    own = {one for name, command in fix_texts.PROBLEM_COMMANDS.items()      # each problem needs a try of its own
+           for one in fix_texts.commands(command) & tried_with("health/" + name)}
+    assert (excuses() & claims()) - own == set(), "these are tried"
     assert [name for name in IN_WORDS if fix_texts.commands(fixes[name])] == [], "these have a command"
     assert [path for path in ELSEWHERE if not (fix_texts.TOP / "tests/system" / path).exists()] == []
