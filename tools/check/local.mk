@@ -35,7 +35,6 @@ libcheck_a_SOURCES = \
 	tools/check/lro.c \
 	tools/check/multichannel.c \
 	tools/check/nfs.c \
-	tools/check/nfs_exports.c tools/check/nfs_exports.h \
 	tools/check/nft_conf.c tools/check/nft_conf.h \
 	tools/check/options.c \
 	tools/check/own_findings.c \
@@ -58,7 +57,7 @@ libcheck_a_SOURCES = \
 # cotdb check
 pkglibexec_PROGRAMS += cotdb-check
 cotdb_check_SOURCES = tools/check/main.c
-cotdb_check_LDADD = libcheck.a libsamba-effect.a libcommand.a liblayout.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a \
+cotdb_check_LDADD = libcheck.a libnfs-conf.a libsamba-effect.a libcommand.a liblayout.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a \
 	libcotdb-cib.a libfiles.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) \
 	$(VOTEQUORUM_LIBS) $(libcotdb_cib_libs)
 

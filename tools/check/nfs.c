@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * nfs.c: compares the exports of ocf:cotdb:nfs with the shares, and with cotdb's own files (smbd.h).
+ * nfs.c: judges the exports of ocf:cotdb:nfs, and compares them with the shares and with cotdb's own files (smbd.h).
  *
  * A directory may have several paths, through mounts or a module for CephFS. So each is reduced to its filesystem
  * and its path in that. A child process does all this, because the filesystem may hang.
@@ -9,38 +9,79 @@
 #include "smbd.h"
 
 #include <errno.h>
+#include <netdb.h>
+#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
+#include <sys/stat.h>
 #include "daemon/common/reclock_spec.h"
 #include "daemon/samba/share.h"
-#include "nfs_exports.h"
 #include "tools/common/run.h"
 #include "tools/common/text_list.h"
+#include "tools/nfs_conf/judge.h"
+
+/* Of each rule. A file may have thousands of exports with the same faults. */
+#define REPORTS_MAX 40
 
 struct search {
 	const struct smb_conf *conf;
 	const char *mounts_path, *exports, *lock;
+	unsigned int version;
 };
 
 /* The child writes one of these for each finding */
 struct report {
 	enum cib_rule rule;
+	unsigned int line; /* of the file; 0: none */
+	size_t n_more;	   /* lines with the same text */
 	char text[CIB_TEXT_SIZE / 2];
 };
 
-static void __attribute__((format(printf, 2, 3)))
-report(enum cib_rule rule, const char *format, ...)
+struct reports {
+	struct report *list;
+	size_t n, n_of_rule[CIB_RULE_COUNT];
+};
+
+static void __attribute__((format(printf, 4, 5)))
+report(struct reports *all, enum cib_rule rule, unsigned int line, const char *format, ...)
 {
-	struct report r = { .rule = rule };
+	struct report r = { .rule = rule, .line = line };
 	va_list args;
 
 	va_start(args, format);
 	(void)vsnprintf(r.text, sizeof(r.text), format, args);
 	va_end(args);
-	(void)fwrite(&r, sizeof(r), 1, stdout);
+	for (size_t i = 0; i < all->n; i++) {
+		if (all->list[i].rule == rule && strcmp(all->list[i].text, r.text) == 0) {
+			all->list[i].n_more += all->list[i].line != line;
+			return;
+		}
+	}
+	if (all->n_of_rule[rule]++ >= REPORTS_MAX)
+		return;
+	if ((all->list = reallocarray(all->list, all->n + 1, sizeof(r))) == NULL)
+		abort();
+	all->list[all->n++] = r;
+}
+
+/* Frees them */
+static void reports_write(struct reports *all)
+{
+	for (size_t i = 0; i < all->n; i++)
+		(void)fwrite(&all->list[i], sizeof(all->list[i]), 1, stdout);
+	for (enum cib_rule rule = 0; rule < CIB_RULE_COUNT; rule++) {
+		struct report rest = { .rule = rule };
+
+		if (all->n_of_rule[rule] <= REPORTS_MAX)
+			continue;
+		(void)snprintf(rest.text, sizeof(rest.text), "%zu more are not shown",
+			       all->n_of_rule[rule] - REPORTS_MAX);
+		(void)fwrite(&rest, sizeof(rest), 1, stdout);
+	}
+	free(all->list);
 }
 
 /* ---- places: "/FILESYSTEM/PATH", without empty parts; the caller's to free ---- */
@@ -62,16 +103,21 @@ static char *place_in_ceph(const char *directory, const char *path)
 	return place_tidy(text_format("/ceph/%s/%s", directory, path));
 }
 
+static const struct mount *mount_of(const struct mounts *mounts, const char *path,
+				    char real[PATH_MAX])
+{
+	if (realpath(path, real) == NULL)
+		mounts_resolve(mounts, path, real);
+	return mounts_find(mounts, real);
+}
+
 /* The source of the kernel's CephFS ends with the directory that is mounted. ceph-fuse does not show that. */
 static char *place_of(const struct mounts *mounts, const char *path)
 {
-	char real[PATH_MAX], *inner, *place;
-	const struct mount *m;
+	char real[PATH_MAX], *place;
+	const struct mount *m = mount_of(mounts, path, real);
+	char *inner = text_format("%s/%s", m->root, real + strlen(m->directory));
 
-	if (realpath(path, real) == NULL)
-		mounts_resolve(mounts, path, real);
-	m = mounts_find(mounts, real);
-	inner = text_format("%s/%s", m->root, real + strlen(m->directory));
 	if (strcmp(m->type, "ceph") == 0 || strncmp(m->type, "fuse.ceph", strlen("fuse.ceph")) == 0)
 		place = place_in_ceph(strchrnul(m->source, '/'), inner);
 	else
@@ -80,21 +126,19 @@ static char *place_of(const struct mounts *mounts, const char *path)
 	return place;
 }
 
+static bool is_on_mount(const struct nfs_export *x)
+{
+	return x->path != NULL && x->path[0] == '/' &&
+	       (x->module == NULL || strcasecmp(x->module, "VFS") == 0 ||
+		strcasecmp(x->module, "XFS") == 0);
+}
+
 /* NULL: it is not known */
 static char *export_place(const struct mounts *mounts, const struct nfs_export *x)
 {
 	if (x->module != NULL && strcasecmp(x->module, "CEPH") == 0 && x->path != NULL)
 		return place_in_ceph("", x->path);
-	if (x->module != NULL && strcasecmp(x->module, "VFS") != 0 &&
-	    strcasecmp(x->module, "XFS") != 0)
-		return NULL;
-	if (x->path == NULL || x->path[0] != '/')
-		return NULL;
-	/* A server that runs does not notice this, but none starts any more */
-	if (access(x->path, F_OK) != 0 && errno == ENOENT &&
-	    access(mounts_find(mounts, x->path)->directory, F_OK) == 0)
-		report(CIB_RULE_NFS_UNCHECKED, "%.160s does not exist", x->path);
-	return place_of(mounts, x->path);
+	return is_on_mount(x) ? place_of(mounts, x->path) : NULL;
 }
 
 /* NULL: it is not known, which the rule share-unchecked reports */
@@ -118,7 +162,7 @@ static const char *name_of(const struct nfs_export *x)
 
 /* A client with a lease keeps its locks and data to itself. Without POSIX locks, smbd keeps them to Samba. */
 static void share_judge(const struct search *s, const struct mounts *mounts, size_t section,
-			const struct nfs_exports *e, char *const *places)
+			const struct nfs_exports *e, char *const *places, struct reports *all)
 {
 	const bool has_oplocks = smb_conf_bool(s->conf, section, "oplocks", true);
 	const bool has_posix = smb_conf_bool(s->conf, section, "posix locking", true);
@@ -130,7 +174,8 @@ static void share_judge(const struct search *s, const struct mounts *mounts, siz
 		if (places[i] == NULL ||
 		    (!path_is_below(place, places[i]) && !path_is_below(places[i], place)))
 			continue;
-		report(CIB_RULE_NFS_LOCKS, "[%.60s] overlaps the export %.100s, and lacks %s%s%s",
+		report(all, CIB_RULE_NFS_LOCKS, 0,
+		       "[%.60s] overlaps the export %.100s, and lacks %s%s%s",
 		       s->conf->sections[section].name, name_of(&e->list[i]),
 		       has_oplocks ? "'oplocks = no'" : "",
 		       has_oplocks && !has_posix ? " and " : "",
@@ -140,58 +185,248 @@ static void share_judge(const struct search *s, const struct mounts *mounts, siz
 	free(place);
 }
 
+static bool is_missing(const struct mounts *mounts, const char *path)
+{
+	return access(path, F_OK) != 0 && errno == ENOENT &&
+	       access(mounts_find(mounts, path)->directory, F_OK) == 0;
+}
+
+/* Ganesha makes directories only in its own pseudo filesystem (make_pseudofs_node()) */
+static void nesting_judge(const struct mounts *mounts, const struct nfs_export *x,
+			  struct reports *all)
+{
+	char *inner;
+
+	if (x->outer == NULL || !is_on_mount(x->outer))
+		return;
+	inner =
+	    place_tidy(text_format("%s/%s", x->outer->path, x->pseudo + strlen(x->outer->pseudo)));
+	if (is_missing(mounts, inner))
+		report(
+		    all, CIB_RULE_NFS_EXPORTS, x->node->line,
+		    "its Pseudo is inside the export in line %u, so it needs the directory %.160s",
+		    x->outer->node->line, inner);
+	free(inner);
+}
+
+static void path_judge(const struct mounts *mounts, const struct nfs_export *x, struct reports *all)
+{
+	char real[PATH_MAX];
+	const char *type = mount_of(mounts, x->path, real)->type;
+	struct stat st;
+
+	/* A server that runs does not notice these two, but none starts any more */
+	if (is_missing(mounts, x->path)) {
+		report(all, CIB_RULE_NFS_EXPORTS, x->node->line, "%.160s does not exist", x->path);
+		report(all, CIB_RULE_NFS_UNCHECKED, 0, "%.160s does not exist", x->path);
+	} else if (stat(x->path, &st) == 0 && !S_ISDIR(st.st_mode)) {
+		report(all, CIB_RULE_NFS_EXPORTS, x->node->line, "%.160s is no directory", x->path);
+	}
+	if (strncmp(type, "fuse", strlen("fuse")) == 0)
+		report(all, CIB_RULE_NFS_EXPORTS, x->node->line,
+		       "the FSAL VFS is on a FUSE mount (%.40s), whose file handles do not survive "
+		       "a move; %s",
+		       type,
+		       strstr(type, "ceph") != NULL ? "use the FSAL CEPH"
+						    : "export a filesystem that the kernel mounts");
+}
+
+static void places_judge(const struct search *s, const struct mounts *mounts,
+			 const struct nfs_exports *e, struct reports *all)
+{
+	const char *const guarded[] = { s->exports, s->lock != NULL ? s->lock : s->exports };
+	char *own[] = { place_of(mounts, guarded[0]), place_of(mounts, guarded[1]) };
+	char **places = calloc(e->n + 1, sizeof(*places));
+
+	if (places == NULL)
+		abort();
+	for (size_t i = 0; i < e->n; i++) {
+		const struct nfs_export *x = &e->list[i];
+
+		if (is_on_mount(x))
+			path_judge(mounts, x, all);
+		nesting_judge(mounts, x, all);
+		if ((places[i] = export_place(mounts, x)) == NULL)
+			report(all, CIB_RULE_NFS_UNCHECKED, 0,
+			       "the export %.100s needs an absolute path, and the FSAL VFS, XFS or "
+			       "CEPH; with GLUSTER, locks do not hold between servers",
+			       name_of(x));
+		else if (path_is_below(own[0], places[i]) || path_is_below(own[1], places[i]))
+			report(all, CIB_RULE_NFS_EXPOSES, 0, "the export %.100s contains %.100s",
+			       name_of(x), guarded[path_is_below(own[1], places[i])]);
+	}
+	for (size_t section = 1; section < s->conf->n_sections; section++)
+		share_judge(s, mounts, section, e, places, all);
+	free(own[0]);
+	free(own[1]);
+	text_list_free(places, e->n);
+}
+
+static void note_report(void *all, enum nfs_note note, unsigned int line, const char *text)
+{
+	static const enum cib_rule rules[] = { [NFS_NOTE_ERROR] = CIB_RULE_NFS_EXPORTS,
+					       [NFS_NOTE_IGNORED] = CIB_RULE_NFS_IGNORED,
+					       [NFS_NOTE_SETTING] = CIB_RULE_NFS_SETTING };
+
+	report(all, rules[note], line, "%s", text);
+}
+
 static int search_run(const void *search)
 {
 	const struct search *s = search;
-	const char *const guarded[] = { s->exports, s->lock != NULL ? s->lock : s->exports };
-	struct nfs_exports e = { .n = 0 };
-	char **places, *own[2];
+	struct reports all = { .n = 0 };
+	struct nfs_exports e;
+	struct nfs_conf c;
 	struct mounts mounts;
 
 	if (mounts_read_details(s->mounts_path, &mounts) != 0)
 		return EXIT_FAILURE;
-	nfs_exports_read(&e, s->exports);
-	if (e.problem != NULL)
-		report(CIB_RULE_NFS_UNCHECKED, "%s", e.problem);
-	if ((places = calloc(e.n + 1, sizeof(*places))) == NULL)
-		abort();
-	for (size_t k = 0; k < 2; k++)
-		own[k] = place_of(&mounts, guarded[k]);
-	for (size_t i = 0; i < e.n; i++) {
-		places[i] = export_place(&mounts, &e.list[i]);
-		if (places[i] == NULL)
-			report(CIB_RULE_NFS_UNCHECKED,
-			       "the export %.100s needs an absolute path, and the FSAL VFS, XFS or "
-			       "CEPH; with GLUSTER, locks do not hold between servers",
-			       name_of(&e.list[i]));
-		else if (path_is_below(own[0], places[i]) || path_is_below(own[1], places[i]))
-			report(CIB_RULE_NFS_EXPOSES, "the export %.100s contains %.100s",
-			       name_of(&e.list[i]), guarded[path_is_below(own[1], places[i])]);
-	}
-	for (size_t section = 1; section < s->conf->n_sections; section++)
-		share_judge(s, &mounts, section, &e, places);
-	free(own[0]);
-	free(own[1]);
-	text_list_free(places, e.n);
+	nfs_conf_read(&c, s->exports, s->version);
+	free(nfs_conf_render(&c, "::", "/")); /* it may refuse, too */
+	if (c.refusal[0] != '\0' && !c.is_unread)
+		report(&all, CIB_RULE_NFS_EXPORTS, 0, "%s", c.refusal);
+	if (c.text == NULL || c.syntax.fatal.line != 0)
+		report(&all, CIB_RULE_NFS_UNCHECKED, 0, "%s", c.refusal);
+	e = nfs_exports_list(&c);
+	nfs_judge_run(&(struct nfs_judge){ &c, &e, note_report, &all });
+	places_judge(s, &mounts, &e, &all);
+	reports_write(&all);
 	nfs_exports_free(&e);
+	nfs_conf_free(&c);
 	mounts_free(&mounts);
 	return EXIT_SUCCESS;
 }
 
-static void file_check(const struct search *s, unsigned int timeout_ms, uint32_t nodeid,
-		       struct cib_findings *f)
+/* ---- host names, which Ganesha looks up when it reads the file (add_client()) ---- */
+
+struct host {
+	char *name;
+	int error; /* of getaddrinfo() */
+};
+
+static int host_compare(const void *a, const void *b)
 {
-	struct run r = run_function(search_run, s, timeout_ms);
+	return strcmp(((const struct host *)a)->name, ((const struct host *)b)->name);
+}
+
+static void host_free(void *host)
+{
+	free(((struct host *)host)->name);
+	free(host);
+}
+
+/* Takes the name, and lends the result for as long as the tree lives. Each name is looked up once. */
+static const struct host *host_find(void **hosts, char *name)
+{
+	struct host *host = calloc(1, sizeof(*host)), **found;
+	struct addrinfo *addresses;
+
+	if (host == NULL)
+		abort();
+	host->name = name;
+	if ((found = tsearch(host, hosts, host_compare)) == NULL)
+		abort();
+	if (*found != host)
+		host_free(host);
+	else if ((host->error = getaddrinfo(name, NULL, NULL, &addresses)) == 0)
+		freeaddrinfo(addresses);
+	return *found;
+}
+
+static void hosts_judge(const struct nfs_node *block, unsigned int version, void **hosts,
+			struct reports *all)
+{
+	size_t n_clients = 0, n_unknown = 0;
+
+	NFS_EACH (node, block) {
+		struct nfs_text values = nfs_values(node, version);
+		struct nfs_value client;
+
+		for (; nfs_is_setting(node, "Clients") && nfs_value_take(&values, &client);
+		     n_clients++) {
+			const struct host *host =
+			    client.kind == NFS_WORD_NAME
+				? host_find(hosts, nfs_value_text(client, version))
+				: NULL;
+
+			if (host == NULL || host->error == 0)
+				continue;
+			report(all, CIB_RULE_NFS_IGNORED, node->line,
+			       "the client %.100s is not found: %s", host->name,
+			       gai_strerror(host->error));
+			n_unknown++;
+		}
+	}
+	if (n_unknown > 0 && n_unknown == n_clients)
+		report(all, CIB_RULE_NFS_EXPORTS, block->line,
+		       "no host of this CLIENT is found, so Ganesha leaves the export out");
+}
+
+static int hosts_run(const void *search)
+{
+	const struct search *s = search;
+	struct reports all = { .n = 0 };
+	void *hosts = NULL;
+	struct nfs_conf c;
+
+	nfs_conf_read(&c, s->exports, s->version);
+	NFS_EACH (block, &c.syntax.root) {
+		const enum nfs_block kind = nfs_block_kind(block, NFS_BLOCK_ROOT, c.version);
+
+		NFS_EACH (node, block)
+			if (c.refusal[0] == '\0' &&
+			    nfs_block_kind(node, kind, c.version) == NFS_BLOCK_CLIENT)
+				hosts_judge(node, c.version, &hosts, &all);
+	}
+	reports_write(&all);
+	tdestroy(hosts, host_free);
+	nfs_conf_free(&c);
+	return EXIT_SUCCESS;
+}
+
+/* ---- the parent ---- */
+
+/* Returns whether the child has finished */
+static bool child_check(int (*work)(const void *), const struct search *s, unsigned int timeout_ms,
+			uint32_t nodeid, struct cib_findings *f)
+{
+	const char *name = strrchr(s->exports, '/') + 1;
+	struct run r = run_function(work, s, timeout_ms);
 	struct report found;
 
 	for (size_t at = 0; at + sizeof(found) <= r.len_bytes; at += sizeof(found)) {
 		memcpy(&found, r.output + at, sizeof(found));
-		cib_findings_add(f, found.rule, nodeid, "%s", found.text);
+		if (found.line == 0)
+			cib_findings_add(f, found.rule, nodeid, "%s", found.text);
+		else if (found.n_more == 0)
+			cib_findings_add(f, found.rule, nodeid, "line %u of %.24s: %s", found.line,
+					 name, found.text);
+		else
+			cib_findings_add(f, found.rule, nodeid,
+					 "line %u of %.24s, and %zu more: %s", found.line, name,
+					 found.n_more, found.text);
 	}
 	if (r.failure[0] != '\0')
-		cib_findings_add(f, CIB_RULE_NFS_UNCHECKED, nodeid, "%.160s: %s", s->exports,
+		cib_findings_add(f, CIB_RULE_NFS_UNCHECKED, nodeid, "%s%.160s: %s",
+				 work == hosts_run ? "looking up the clients of " : "", s->exports,
 				 r.failure);
 	free(r.output);
+	return r.failure[0] == '\0';
+}
+
+/* The resolver may hang too, and must not take the other findings with it */
+static void file_check(struct search *s, unsigned int timeout_ms, uint32_t nodeid,
+		       struct cib_findings *f)
+{
+	if (s->version == 0 && (s->version = nfs_version_find(timeout_ms)) == 0) {
+		s->version = NFS_VERSION_KNOWN;
+		cib_findings_add(f, CIB_RULE_NFS_UNCHECKED, nodeid,
+				 "ganesha.nfsd -v prints no version on this node, so the file is "
+				 "read as Ganesha %u would",
+				 s->version);
+	}
+	if (child_check(search_run, s, timeout_ms, nodeid, f))
+		(void)child_check(hosts_run, s, timeout_ms, nodeid, f);
 }
 
 static const char *exports_of(const struct cib_primitive *p)

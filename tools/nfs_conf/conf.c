@@ -3,6 +3,7 @@
 #include "config.h"
 #include "conf.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdarg.h>
@@ -29,6 +30,9 @@ void nfs_conf_refuse(struct nfs_conf *c, unsigned int line, const char *format, 
 		(void)snprintf(c->refusal, sizeof(c->refusal), "%s (line %u of the exports)", cause,
 			       line);
 	va_end(args);
+	for (char *at = c->refusal; *at != '\0'; at++)
+		if (iscntrl((unsigned char)*at))
+			*at = '?';
 }
 
 /* Before version 5, each block begins again with Ganesha's defaults (proc_block()) */
@@ -181,10 +185,30 @@ static void modules_judge(struct nfs_conf *c)
 					"not hold between servers");
 }
 
+/* Ganesha drops a block for a repeated setting. Overriding that setting would bring the block back. */
+static void repetitions_judge(struct nfs_conf *c, const struct nfs_node *block, enum nfs_block kind)
+{
+	for (const struct nfs_override *o = nfs_overrides; o->name != NULL; o++) {
+		size_t n = 0;
+
+		if ((o->blocks & kind) == 0)
+			continue;
+		NFS_EACH (node, block)
+			if (nfs_is_setting(node, o->name) && ++n == 2)
+				nfs_conf_refuse(c, node->line, "%s is set twice in one block",
+						o->name);
+	}
+	NFS_EACH (node, block)
+		if (nfs_is_block(node, "EXPORT") || nfs_is_block(node, "CLIENT") ||
+		    node == c->defaults_block)
+			repetitions_judge(c, node, nfs_block_kind(node, kind, c->version));
+}
+
 /* ---- reading ---- */
 
 static void size_refuse(struct nfs_conf *c)
 {
+	c->is_unread = false;
 	nfs_conf_refuse(c, 0, "the file of exports is larger than %d MiB",
 			NFS_CONF_MAX_BYTES >> 20);
 }
@@ -209,6 +233,8 @@ void nfs_conf_parse(struct nfs_conf *c, const char *text, size_t len, unsigned i
 	modules_judge(c);
 	protocols_read(c);
 	nfs_defaults_read(c);
+	if (version >= NFS_VERSION_STRICT)
+		repetitions_judge(c, &c->syntax.root, NFS_BLOCK_ROOT);
 }
 
 void nfs_conf_read(struct nfs_conf *c, const char *path, unsigned int version)

@@ -2,7 +2,7 @@
 /*
  * conf.h: the admin's file of NFS exports, as the installed NFS-Ganesha would read it (doc/nfs-exports.md).
  *
- * The agent renders the servers' configuration from it (render.c), and `cotdb check` judges it (judge.c).
+ * The agent renders the servers' configuration from it (render.c), and `cotdb check` judges it (judge.h).
  */
 #ifndef COTDB_NFS_CONF_H
 #define COTDB_NFS_CONF_H
@@ -15,6 +15,8 @@
 /* Pacemaker's limit for an exit reason, with the NUL */
 #define NFS_REFUSAL_SIZE 128
 #define NFS_N_DEFAULTS	 10
+/* In a rendered configuration, before the comments for the agent */
+#define NFS_END_COMMENT "\n#cotdb end of file\n"
 
 /* A setting that exports inherit from EXPORT_DEFAULTS */
 struct nfs_default {
@@ -68,14 +70,24 @@ void nfs_default_print(const struct nfs_default *d, FILE *out);
  */
 char *nfs_conf_render(struct nfs_conf *c, const char *address, const char *records);
 
-enum nfs_note {
-	NFS_NOTE_ERROR, /* Ganesha rejects the file, leaves an export out, or drops a setting about access */
-	NFS_NOTE_IGNORED, /* it ignores something that may be meant to restrict access */
-	NFS_NOTE_SETTING, /* overridden, ignored without harm, or newly applied */
+/* An EXPORT block. A text is NULL if it is not set. */
+struct nfs_export {
+	const struct nfs_node *node;
+	char *path, *pseudo, *tag, *module;
+	int32_t id; /* -1: it has none */
+	const struct nfs_export
+	    *outer; /* the nearest export above it in the pseudo filesystem, or NULL */
+	/* Earlier exports with the same value, or NULL */
+	const struct nfs_export *same_id, *same_pseudo, *same_tag;
 };
-typedef void nfs_note_fn(void *arg, enum nfs_note note, unsigned int line, const char *text);
 
-/* judge.c: calls note() for all that an admin should know of the file, besides its refusal. It touches nothing. */
-void nfs_conf_judge(const struct nfs_conf *c, nfs_note_fn *note, void *arg);
+struct nfs_exports {
+	struct nfs_export *list;
+	size_t n;
+};
+
+/* exports.c: they borrow from *c, and are the caller's until nfs_exports_free() */
+struct nfs_exports nfs_exports_list(const struct nfs_conf *c);
+void nfs_exports_free(struct nfs_exports *e);
 
 #endif

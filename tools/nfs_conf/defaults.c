@@ -11,6 +11,7 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include "judge.h"
 
 #define NOBODY ((uint64_t)-2)
 
@@ -55,6 +56,23 @@ static bool default_read(struct nfs_default *d, const struct nfs_node *node, uns
 	return true;
 }
 
+static void error_flag(void *has_error, enum nfs_note note, unsigned int line, const char *text)
+{
+	(void)line;
+	(void)text;
+	*(bool *)has_error |= note == NFS_NOTE_ERROR;
+}
+
+/* A Ganesha that is newer than the tables may take what they do not */
+static bool client_is_good(const struct nfs_conf *c, const struct nfs_node *client)
+{
+	bool has_error = false;
+
+	nfs_judge_block(&(struct nfs_judge){ .c = c, .note = error_flag, .arg = &has_error },
+			client, NFS_BLOCK_CLIENT);
+	return !has_error || c->version > NFS_VERSION_KNOWN;
+}
+
 /* Returns the first setting for which Ganesha would drop the block, or NULL */
 static const struct nfs_node *block_read(struct nfs_conf *c, const struct nfs_node *block)
 {
@@ -76,6 +94,9 @@ static const struct nfs_node *block_read(struct nfs_conf *c, const struct nfs_no
 			is_good = default_read(&c->defaults[i], node, c->version) &&
 				  (!is_seen[i] || c->version < NFS_VERSION_STRICT);
 			is_seen[i] = true;
+		} else if (nfs_block_kind(node, NFS_BLOCK_DEFAULTS, c->version) ==
+			   NFS_BLOCK_CLIENT) {
+			is_good = client_is_good(c, node);
 		} else {
 			is_good = setting == NULL ||
 				  nfs_setting_read(setting, node, c->version, &unused) !=
@@ -112,17 +133,20 @@ void nfs_defaults_read(struct nfs_conf *c)
 	}
 }
 
+/* Ganesha 4 adds a repeated keyword to the earlier one, and may so arrive at bits that have no keyword of their own */
 static void keywords_print(const struct nfs_setting *setting, uint64_t bits, FILE *out)
 {
-	const char *comma = "";
 	uint64_t left = bits;
 
 	for (const struct nfs_keyword *k = setting->keywords; k->word != NULL; k++) {
-		if ((k->bits & ~left) != 0 || (k->bits == 0 && bits != 0))
+		if ((k->bits & ~bits) != 0 || ((k->bits & left) == 0 && bits != 0))
 			continue;
-		fprintf(out, "%s%s", comma, k->word);
-		comma = ", ";
-		if ((left &= ~k->bits) == 0 || setting->type == NFS_ONE_OF)
+		if (left != bits && setting->type == NFS_ONE_OF)
+			fprintf(out, "; %s = ", setting->name);
+		else if (left != bits)
+			fputs(", ", out);
+		fputs(k->word, out);
+		if ((left &= ~k->bits) == 0)
 			return;
 	}
 }

@@ -13,6 +13,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* It grants nothing. It keeps Ganesha from using its list of default clients, and Ganesha 9 from hiding an export whose
+ * other CLIENT blocks exclude NFS 4 (export_check_options()). */
+#define NO_CLIENTS "CLIENT { Clients = *; } "
+
 struct render {
 	struct nfs_conf *c;
 	const char *address, *records;
@@ -82,8 +86,13 @@ static bool is_left_out(const struct render *r, const struct nfs_node *node, enu
 {
 	const struct nfs_setting *setting = nfs_setting_find(kind, node->name, r->c->version);
 	enum nfs_reading reading = NFS_READING_GOOD;
+	struct nfs_text values = node->values, token;
 	uint64_t unused;
 
+	/* It sets nothing, but would make the inherited setting a repetition */
+	if (kind == NFS_BLOCK_EXPORT && !node->is_block && !nfs_values_take(&values, &token))
+		return nfs_default_find(r->c, node->name) != NULL ||
+		       nfs_override_find(kind, node->name) != NULL;
 	if (nfs_override_find(kind, node->name) == NULL &&
 	    (kind != NFS_BLOCK_DEFAULTS || nfs_default_find(r->c, node->name) == NULL))
 		return false;
@@ -109,19 +118,39 @@ static bool has_clients(const struct nfs_node *export, unsigned int version)
 	return false;
 }
 
-/* NFS 4 is inherited anyway. In the export itself, it would change what a missing Pseudo means (export_commit_common()). */
+static const struct nfs_default *default_protocols(const struct nfs_conf *c)
+{
+	return nfs_default_find(c, (struct nfs_text){ "Protocols", strlen("Protocols") });
+}
+
+/* Whether the export is in the pseudo filesystem when it has no CLIENT of its own (export_can_be_mounted()) */
+static bool is_mounted(const struct nfs_conf *c, const struct nfs_node *export)
+{
+	const struct nfs_default *d = default_protocols(c);
+	uint64_t protocols = d->is_set ? d->value : d->built_in;
+
+	(void)nfs_conf_number(c, export, NFS_BLOCK_EXPORT, "Protocols", &protocols);
+	return (protocols & NFS_V4) != 0;
+}
+
+/* NFS 4 stays in EXPORT_DEFAULTS. In the export itself, it would change what a missing Pseudo means (export_commit_common()). */
+static bool stays_default(const struct nfs_conf *c, const struct nfs_default *d)
+{
+	return d == default_protocols(c) && d->is_set && (d->value & NFS_V4) != 0;
+}
+
 static void inherited_print(struct render *r, const struct nfs_node *export)
 {
 	const struct nfs_conf *c = r->c;
 	uint64_t unused;
 
 	for (const struct nfs_default *d = c->defaults; d < c->defaults + NFS_N_DEFAULTS; d++)
-		if (d->is_set &&
-		    !nfs_conf_number(c, export, NFS_BLOCK_EXPORT, d->setting->name, &unused) &&
-		    (strcmp(d->setting->name, "Protocols") != 0 || (d->value & NFS_V4) == 0))
+		if (d->is_set && !stays_default(c, d) &&
+		    !nfs_conf_number(c, export, NFS_BLOCK_EXPORT, d->setting->name, &unused))
 			nfs_default_print(d, r->out);
+	/* With Ganesha 9, the Protocols of a copied CLIENT would put it there */
 	if (c->version >= NFS_VERSION_STRICT && !has_clients(export, c->version))
-		fputs(r->default_clients, r->out);
+		fputs(is_mounted(c, export) ? r->default_clients : NO_CLIENTS, r->out);
 }
 
 static void node_print(struct render *r, const struct nfs_node *node, enum nfs_block outer)
@@ -133,20 +162,26 @@ static void node_print(struct render *r, const struct nfs_node *node, enum nfs_b
 		setting_print(r, node);
 		return;
 	}
-	fprintf(r->out, "%.*s { ", (int)node->name.len, node->name.p);
+	/* Ganesha 15 no longer knows its other name, CacheInode */
+	if (kind == NFS_BLOCK_CACHE)
+		fputs("MDCACHE { ", r->out);
+	else
+		fprintf(r->out, "%.*s { ", (int)node->name.len, node->name.p);
 	NFS_EACH (inner, node)
 		if (!is_left_out(r, inner, kind))
 			node_print(r, inner, kind);
 	line_reach(r, node->end_line);
 	if (kind == NFS_BLOCK_EXPORT)
 		inherited_print(r, node);
+	if (kind == NFS_BLOCK_DEFAULTS && stays_default(r->c, default_protocols(r->c)))
+		fputs("Protocols = 4; ", r->out);
 	overrides_print(r, kind);
 	fputs("} ", r->out);
 }
 
 /*
  * Ganesha's list of default clients gets back at each reload what it had two reloads before (export_defaults_commit()). So
- * no export depends on it. A CLIENT without settings changes nothing, but keeps Ganesha from using that list.
+ * no export depends on it.
  */
 static char *default_clients_make(const struct nfs_conf *c)
 {
@@ -156,13 +191,11 @@ static char *default_clients_make(const struct nfs_conf *c)
 
 	if (out == NULL)
 		abort();
-	if (c->defaults_block != NULL && has_clients(c->defaults_block, c->version)) {
+	if (c->defaults_block != NULL && has_clients(c->defaults_block, c->version))
 		NFS_EACH (node, c->defaults_block)
 			if (nfs_is_block(node, "CLIENT"))
 				copy_print(node, out);
-	} else {
-		fputs("CLIENT { Clients = *; } ", out);
-	}
+	fputs(NO_CLIENTS, out);
 	if (fclose(out) != 0)
 		abort();
 	return text;
@@ -209,7 +242,7 @@ static void comments_print(struct render *r)
 	bool has_ceph = false;
 	uint64_t id;
 
-	fputs("\n#cotdb end of file\n", r->out);
+	fputs(NFS_END_COMMENT, r->out);
 	NFS_EACH (node, &r->c->syntax.root) {
 		if (!nfs_is_block(node, "EXPORT"))
 			continue;

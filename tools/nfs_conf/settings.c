@@ -89,6 +89,7 @@ static const struct nfs_keyword access_types[] = {
 };
 /* clang-format on */
 
+#define NEUTRAL		  NFS_NEUTRAL
 #define ANY		  .type = NFS_ANY
 #define TEXT		  .type = NFS_TEXT
 #define BOOL		  .type = NFS_BOOL
@@ -108,7 +109,6 @@ static const struct nfs_setting settings[] = {
 const struct nfs_setting nfs_core_protocols = { .name = "Protocols", LIST_OF(core_protocols) };
 const struct nfs_setting nfs_minor_versions = { .name = "Minor_Versions", LIST_OF(minor_versions) };
 
-#define NEUTRAL "neither opens nor closes access"
 const struct nfs_override nfs_overrides[] = {
 #define OVERRIDE(in, name, since, how, value, effect, reason)                                      \
 	{ in, name, since, NFS_##how, value, effect, reason },

@@ -63,6 +63,8 @@ struct nfs_setting {
 	const struct nfs_keyword *keywords;
 };
 
+#define NFS_NEUTRAL "neither opens nor closes access"
+
 struct nfs_override {
 	unsigned int blocks;
 	const char *name;

@@ -133,7 +133,7 @@ static void token_next(struct parser *p)
 		return;
 	}
 	if (strchr(SIGNS, *p->at) != NULL) {
-		p->kind = *p->at;
+		p->kind = (unsigned char)*p->at;
 		p->braces += (p->kind == '{') - (p->kind == '}');
 		if (p->kind != ',' && (p->kind != '}' || p->braces <= 0))
 			p->is_in_value = p->kind == '=';
@@ -269,6 +269,7 @@ static bool definitions_parse(struct parser *p, struct nfs_node *block, unsigned
 /* Ganesha does not even scan the rest */
 static void rest_skip(struct parser *p)
 {
+	p->s->is_only_end_skipped = p->s->skipped.line == 0 && *blanks_skip(p->at) == '\0';
 	fault_set(&p->s->skipped, p->token_line,
 		  p->kind == ';'   ? "syntax error: no semicolon may follow a block"
 		  : p->kind == '}' ? "syntax error: there is a closing brace too many"

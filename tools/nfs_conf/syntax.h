@@ -39,6 +39,7 @@ struct nfs_syntax {
 	struct nfs_node root;
 	struct nfs_fault fatal;	  /* Ganesha takes nothing of the file, or it names other files */
 	struct nfs_fault skipped; /* the first error after which Ganesha carries on */
+	bool is_only_end_skipped; /* that error is a stray sign after the last block */
 	size_t n_export_ids;	  /* the word Export_Id, also in what is skipped */
 };
 

@@ -9,9 +9,9 @@
 #include <string.h>
 #include <unistd.h>
 #include <cmocka.h>
-#include "tools/check/nfs_exports.h"
 #include "tools/check/smbd.h"
 #include "tools/common/text_list.h"
+#include "tools/nfs_conf/conf.h"
 
 #define MOUNTS                                                                                     \
 	"1 0 8:1 / / rw - ext4 /dev/sda1 rw\n"                                                     \
@@ -19,8 +19,11 @@
 	"3 1 253:0 /a/b /no-bound rw - gfs2 /dev/mapper/files rw\n"                                \
 	"4 1 0:50 / /no-fuse rw - fuse.ceph-fuse ceph-fuse rw\n"                                   \
 	"5 1 0:51 / /no-kernel rw - ceph 192.0.2.1:6789:/a rw\n"
-#define VFS(path)   "EXPORT { Export_Id = 1; Path = " path "; FSAL { Name = VFS; } }\n"
-#define CEPH(path)  "EXPORT { Path = " path "; FSAL { Name = CEPH; } }\n"
+#define EXPORT(path, module)                                                                       \
+	"EXPORT { Export_Id = 1; Path = " path "; Pseudo = /p; FSAL { Name = " module "; } }\n"
+#define VFS(path)   EXPORT(path, "VFS")
+#define CEPH(path)  EXPORT(path, "CEPH")
+#define REST	    "Export_Id = 1; Pseudo = /p; FSAL { Name = VFS; }\r\n}\r\n"
 #define SHARE(path) "[s]\n\tpath = " path "\n"
 #define BOTH	    "\toplocks = No\n"
 
@@ -36,10 +39,10 @@ static const struct {
 	{ VFS("/no-bound"), SHARE("/no-fs/a"), "nfs-locks " },
 	{ VFS("/no-bound"), SHARE("/no-fs/b"), "" },
 	{ VFS("\"/no-fs/a b;#\""), SHARE("/no-fs/a b;#"), "nfs-locks " },
-	{ "# " VFS("/no-fs/a") "export\r\n{\r\n\tpath='/no-fs/b'; # Path = /no-fs/a;\r\n}\r\n",
+	{ "# " VFS("/no-fs/a") "export\r\n{\r\n\tpath='/no-fs/b'; # Path = /no-fs/a;\r\n" REST,
 	  SHARE("/no-fs/a"), "" },
-	{ "export\r\n{\r\n\tCLIENT { Path = /x; }\r\n\tpath='/no-fs/a';\r\n}\r\n",
-	  SHARE("/no-fs/a"), "nfs-locks " },
+	{ "export\r\n{\r\n\tCLIENT { Clients = *; Path = /x; }\r\n\tpath='/no-fs/a';" REST,
+	  SHARE("/no-fs/a"), "nfs-ignored nfs-locks " },
 	{ VFS("/no-fs"), SHARE("/no-fs/a") BOTH, "nfs-exposes " },
 	{ VFS("/no-fs/.cotdb"), "", "nfs-exposes " },
 	{ VFS("/tmp"), "", "nfs-exposes " }, /* has the file of exports */
@@ -47,15 +50,25 @@ static const struct {
 	{ CEPH("/a/b"), SHARE("/no-kernel/b"), "nfs-locks " },
 	{ CEPH("/b"), SHARE("/no-kernel/b"), "" },
 	{ CEPH("/"), SHARE("/a") "\tvfs objects = ceph\n", "nfs-locks " },
-	{ "EXPORT { Path = /a; FSAL { Name = RGW; } }", "", "nfs-unchecked " },
-	{ "EXPORT { Path = /no-fs/a;", SHARE("/no-fs/a"), "nfs-unchecked nfs-locks " },
-	{ "%include \"more\"\n", "", "nfs-unchecked " },
-	{ VFS("/no-such-directory"), "", "nfs-unchecked " },
-	{ "%url rados://pool/object\n", "", "nfs-unchecked " },
-	{ "\xEF\xBB\xBF" VFS("/no-fs/a"), "", "nfs-unchecked " },
+	{ EXPORT("/a", "RGW"), "", "nfs-unchecked " },
+	{ "EXPORT { Path = /no-fs/a;", SHARE("/no-fs/a"), "nfs-exports nfs-unchecked nfs-locks " },
+	{ "%include \"more\"\n", "", "nfs-exports nfs-unchecked " },
+	{ VFS("/no-such-directory"), "", "nfs-exports nfs-unchecked " },
+	{ "%url rados://pool/object\n", "", "nfs-exports nfs-unchecked " },
+	{ "\xEF\xBB\xBF" VFS("/no-fs/a"), SHARE("/no-fs/a"), "nfs-locks " },
+	{ VFS("/no-fuse/a"), "", "nfs-exports " },
+	{ VFS("/no-kernel/a"), "", "" },
+	{ VFS("/no-fs/a") "MDCACHE { Dir_Chunk = 1; }", "", "nfs-setting " },
 };
 
 static char directory[] = "/tmp/cotdb-nfs-XXXXXX";
+
+/* No Ganesha has to be installed */
+unsigned int nfs_version_find(unsigned int timeout_ms)
+{
+	(void)timeout_ms;
+	return 4;
+}
 
 static void file_write(const char *name, const char *text)
 {
@@ -118,35 +131,9 @@ static void test_rows(void **state)
 	assert_int_equal(unlink("mounts") | unlink("exports") | chdir("/") | rmdir(directory), 0);
 }
 
-/* Whatever follows an export, that one is found as it stands */
-static void test_any_text(void **state)
-{
-	static const char *const words[] = { "EXPORT", "FSAL", "Path", "Name", "{",  "}",
-					     "=",      ";",    "\"",   "'",    "\\", "#",
-					     "\n",     " ",    "/a",   "%dir" };
-	unsigned int seed = 1;
-
-	(void)state;
-	for (int round = 0; round < 20000; round++) {
-		char text[512] = VFS("/first"), *end = text + strlen(text), *exact;
-		struct nfs_exports e = { .n = 0 };
-
-		for (int n = rand_r(&seed) % 40; n > 0; n--)
-			end = stpcpy(
-			    end, words[(size_t)rand_r(&seed) % (sizeof(words) / sizeof(words[0]))]);
-		nfs_exports_parse(&e, "file", exact = text_copy(text));
-		assert_true(e.n >= 1);
-		assert_string_equal(e.list[0].path, "/first");
-		assert_string_equal(e.list[0].module, "VFS");
-		nfs_exports_free(&e);
-		free(exact);
-	}
-}
-
 int main(void)
 {
-	const struct CMUnitTest tests[] = { cmocka_unit_test(test_rows),
-					    cmocka_unit_test(test_any_text) };
+	const struct CMUnitTest tests[] = { cmocka_unit_test(test_rows) };
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
