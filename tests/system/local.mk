@@ -48,3 +48,7 @@ check-cluster:
 	SANDBOX_BUILD=$(abs_builddir) $(srcdir)/tests/run cluster ctdb agent
 clean-local:
 	rm -rf asan fuzz
+
+noinst_PROGRAMS += tests/system/sites/nfs-findings
+tests_system_sites_nfs_findings_SOURCES = tests/system/sites/nfs_findings.c
+tests_system_sites_nfs_findings_LDADD = $(cotdb_check_LDADD)

@@ -45,6 +45,7 @@ ELSEWHERE = {
     "sites/test_nfs.py": ("check/nfs-locks", "check/nfs-exposes", "check/nfs-unchecked"),
     "sites/test_nfs_operate.py": ("health/nfs-down", "health/scripts-failing", "check/failure-spreads",
                                   "check/nfs-directories", "crm_resource --cleanup", "crm_resource --constraints"),
+    "sites/test_nfs_exports.py": ("check/nfs-exports", "check/nfs-ignored", "check/nfs-setting"),
     "vm/long-lro": ("check/lro-on", "ethtool -K"),
     "vm/long-systemd-watchdog": ("check/watchdog-timeout",),
     "samba/test-migrate": ("cotdb migrate",)}
