@@ -53,7 +53,7 @@ def check_findings(c):
     c.sh(1, "net conf delparm projects oplocks && net conf setparm projects 'posix locking' no")
     setting_up.write(c, nfs_cluster.exports_of_page().replace("/projects;", ";", 1) + "%dir /x\n", EXPORTS)
     found = findings(c)
-    assert set(found) == {"nfs-locks", "nfs-exposes", "nfs-unchecked"}
+    assert set(found) == {"nfs-locks", "nfs-exposes", "nfs-exports", "nfs-unchecked"}
     assert "[projects] overlaps the export /clusterfs, and lacks 'oplocks = no' and 'posix" in found["nfs-locks"]
     c.sh(1, "net conf setparm projects oplocks no && net conf setparm projects 'posix locking' yes")
     setting_up.write(c, nfs_cluster.exports_of_page(), EXPORTS)

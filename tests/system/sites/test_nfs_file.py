@@ -21,9 +21,15 @@ def exports(more=""):
 
 
 def reload(c, text):
+    """Returns when both servers have opened their FIFO, which the keeper then replaces"""
+    def fifos():
+        return {c.sh(k, "stat -c '%n %i %z' /run/cotdb-nfs/*/feed") for k in (1, 2)}
+
+    before = fifos()
     setting_up.write(c, text, EXPORTS)
     for k in 1, 2:
         c.sh(k, nfs_cluster.RELOAD)
+    c.wait("both read the file", lambda: not fifos() & before, 10, 0.1)
 
 
 def check_appends(c, name):
@@ -49,10 +55,10 @@ def check_reloads(c):
     check_appends(c, "after-reload")
     assert statuses("secret") == {nfs41.WRONGSEC}
 
-    reload(c, exports().replace("VFS", "GLUSTER"))
-    c.wait("both have refused that file", lambda: not any(
-        c.fails(k, "test -e /run/cotdb-nfs/*/ganesha.conf.new") for k in (1, 2)), 10, 0.2)
-    assert statuses("more") == statuses("projects") == {nfs41.OK}
+    for right, wrong in ("VFS", "GLUSTER"), ("/24", "/33"), ("RW;", "RW"):
+        for _ in range(2):      # Ganesha reads the second text only when it has applied the first
+            reload(c, exports().replace(right, wrong))
+        assert statuses("more") == statuses("projects") == {nfs41.OK}
 
     writer = opened(c, FIRST, "projects/after-reload")
     reload(c, exports().replace("10.77.0.0/24", "192.0.2.0/24"))
