@@ -78,6 +78,27 @@ static void overrides_print(struct render *r, enum nfs_block kind)
 	}
 }
 
+static const struct nfs_default *default_protocols(const struct nfs_conf *c)
+{
+	return nfs_default_find(c, (struct nfs_text){ "Protocols", strlen("Protocols") });
+}
+
+/* NFS 4 stays in EXPORT_DEFAULTS. In the export itself, it would change what a missing Pseudo means (export_commit_common()). */
+static bool stays_default(const struct nfs_conf *c, const struct nfs_default *d)
+{
+	return d == default_protocols(c) && d->is_set && (d->value & NFS_V4) != 0;
+}
+
+/* Ganesha leaves such a setting of an export unset, but would take the inherited one for a repetition */
+static bool is_unknown_and_inherited(const struct nfs_conf *c, const struct nfs_node *node)
+{
+	const struct nfs_default *d = nfs_default_find(c, node->name);
+	uint64_t unused;
+
+	return d != NULL && d->is_set && !stays_default(c, d) && c->version <= NFS_VERSION_KNOWN &&
+	       nfs_setting_read(d->setting, node, c->version, &unused) == NFS_READING_UNKNOWN;
+}
+
 /*
  * A wrong value stays, so that Ganesha drops the export as a single one would. If it does take that value, cotdb's comes
  * later and wins, or is a repetition and so an error.
@@ -89,6 +110,8 @@ static bool is_left_out(const struct render *r, const struct nfs_node *node, enu
 	struct nfs_text values = node->values, token;
 	uint64_t unused;
 
+	if (kind == NFS_BLOCK_EXPORT && is_unknown_and_inherited(r->c, node))
+		return true;
 	/* It sets nothing, but would make the inherited setting a repetition */
 	if (kind == NFS_BLOCK_EXPORT && !node->is_block && !nfs_values_take(&values, &token))
 		return nfs_default_find(r->c, node->name) != NULL ||
@@ -118,11 +141,6 @@ static bool has_clients(const struct nfs_node *export, unsigned int version)
 	return false;
 }
 
-static const struct nfs_default *default_protocols(const struct nfs_conf *c)
-{
-	return nfs_default_find(c, (struct nfs_text){ "Protocols", strlen("Protocols") });
-}
-
 /* Whether the export is in the pseudo filesystem when it has no CLIENT of its own (export_can_be_mounted()) */
 static bool is_mounted(const struct nfs_conf *c, const struct nfs_node *export)
 {
@@ -131,12 +149,6 @@ static bool is_mounted(const struct nfs_conf *c, const struct nfs_node *export)
 
 	(void)nfs_conf_number(c, export, NFS_BLOCK_EXPORT, "Protocols", &protocols);
 	return (protocols & NFS_V4) != 0;
-}
-
-/* NFS 4 stays in EXPORT_DEFAULTS. In the export itself, it would change what a missing Pseudo means (export_commit_common()). */
-static bool stays_default(const struct nfs_conf *c, const struct nfs_default *d)
-{
-	return d == default_protocols(c) && d->is_set && (d->value & NFS_V4) != 0;
 }
 
 static void inherited_print(struct render *r, const struct nfs_node *export)

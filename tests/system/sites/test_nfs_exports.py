@@ -108,6 +108,25 @@ def test_defaults_grant_what_they_say(lab):
         assert ours.access() == access and ours.complaints() == []
 
 
+def test_unknown_keyword_gets_the_default(lab):
+    text = "EXPORT_DEFAULTS { Access_Type = RW; Squash = All; }\n" + export(lab, "a", "Squash = None, no_all_squash;")
+    with lab.single(text) as single:
+        access = single.access()
+    with lab.server(rendered(lab, text)) as ours:
+        assert ours.access() == access and len(writers(access)) == 8
+
+
+@pytest.mark.parametrize("lab", OTHERS[-1:], indirect=True)
+def test_reload_keeps_the_demand_for_tls(lab):
+    def conf(value):
+        return rendered(lab, f"EXPORT_DEFAULTS {{ Access_Type = RW; XprtSec = {value}; }}\n" + export(lab))
+
+    with lab.server(conf("mtls")) as ours:
+        for value in "mtls", "mtls", "none", "tls":
+            ours.reload(conf(value))
+            assert bool(writers(ours.access())) == (value == "none")
+
+
 def test_reload_applies_an_edit_of_the_defaults(lab):
     """Ganesha itself would keep RW, and add sys to krb5p"""
     def conf(settings):
