@@ -10,6 +10,7 @@
 #include <string.h>
 #include <syslog.h>
 #include <unistd.h>
+#include <sys/stat.h>
 #include "lib/monotonic.h"
 
 enum { LOG_WAIT_MS = 100 };
@@ -71,6 +72,14 @@ void keeper_state_write(const char *state)
 	fprintf(f, "%s\n", state);
 	if (fclose(f) == 0)
 		(void)rename("state.new", "state");
+}
+
+void keeper_flag_write(const char *name, bool is_set)
+{
+	if (is_set)
+		(void)mknod(name, S_IFREG | 0600, 0);
+	else
+		(void)unlink(name);
 }
 
 int program_exec(void *argv)

@@ -17,8 +17,9 @@
 /* Ganesha's grace period is 45 s from each renewal, and it looks at the clock every 10 s */
 enum {
 	RENEW_MS = 5000,
-	EXPIRE_MS = 30000, /* after the last renewal */
-	EXPIRY_MS = 8000,  /* for that to succeed, or else the grace period is held again */
+	CERTAIN_MS = 40000, /* after a renewal, the grace period has not ended for so long */
+	EXPIRE_MS = 30000,  /* after the last renewal */
+	EXPIRY_MS = 8000,   /* for that to succeed, or else the grace period is held again */
 	/* For Pacemaker to try a server again that has not started. With the grace period, it is below six minutes. */
 	PATIENCE_MS = 285000,
 	/* A server that has run for so long has got over its failures; the agent's SOUND_S */
@@ -27,6 +28,8 @@ enum {
 	REMIND_MS = 60000,
 	FAILURES_MAX = 20,
 };
+
+#define UNMARKED "unmarked" /* the monitor reports this file */
 
 enum { SETTLED_NODE_LOST = 2 }; /* an exit code of that step */
 
@@ -65,7 +68,8 @@ static void group_event(struct group *group, enum group_event event, enum standi
 	}
 	if (of == SOUND)
 		g->patience_ms = monotonic_ms() + PATIENCE_MS;
-	g->is_asked |= event == MEMBER_LEAVING;
+	if ((event == MEMBER_LEAVING || event == MEMBER_GONE) && g->asked_ms == 0)
+		g->asked_ms = monotonic_ms();
 	hold_restart(g, causes[event]);
 }
 
@@ -82,6 +86,13 @@ void grace_join(struct grace *g)
 			   "longer wait for it, and its clients cannot reclaim their locks",
 			   SOUND_MS / 1000U);
 	hold_restart(g, "this server has started");
+}
+
+void grace_confirm(struct grace *g)
+{
+	if (g->asked_ms != 0)
+		group_confirm(&g->group);
+	g->asked_ms = 0;
 }
 
 void grace_reset(struct grace *g)
@@ -101,10 +112,15 @@ void grace_reset(struct grace *g)
 
 /*
  * Event 0 only begins the grace period, or makes it begin anew. The call waits for the opens and locks in progress, as
- * long as the filesystem stalls, but the server already refuses new ones (nfs_start_grace() of NFS-Ganesha 4.3 and 6).
+ * long as the filesystem stalls, but the server already refuses new ones (nfs_start_grace() of NFS-Ganesha 4.3 to 9).
+ *
+ * Ganesha keeps the list of clients that it has read at its start, so one that has lost its locks since then could
+ * reclaim them in any later grace period. Event 5 replaces that list with the records of an address, here with none,
+ * but only if the grace period had ended. Ganesha 6 also skips that if it has to wait for a request (doc/limits.md).
  */
 static void renewal_step(struct grace *g, uint64_t now_ms)
 {
+	const bool may_have_ended = g->renewed_ms == 0 || now_ms - g->renewed_ms >= CERTAIN_MS;
 	const char *const argv[] = { "dbus-send",
 				     g->bus,
 				     "--print-reply",
@@ -112,16 +128,17 @@ static void renewal_step(struct grace *g, uint64_t now_ms)
 				     "--dest=org.ganesha.nfsd",
 				     "/org/ganesha/nfsd/admin",
 				     "org.ganesha.nfsd.admin.grace",
-				     "string:0:",
+				     may_have_ended ? "string:5:0.0.0.0" : "string:0:",
 				     NULL };
 
 	if (g->renewal.has_ended) {
 		g->failures = g->renewal.status == 0 ? 0 : g->failures + 1;
-		if (g->failures > 0)
+		if (g->failures > 0) {
 			g->renew_ms = now_ms + RETRY_MS;
-		else if (g->is_asked)
-			group_confirm(&g->group);
-		g->is_asked &= g->failures > 0;
+		} else {
+			g->renewed_ms = g->renewal.started_ms;
+			grace_confirm(g);
+		}
 		keeper_forget(&g->renewal);
 	}
 	if (g->renewal.pid == 0 && g->renew_ms != 0 && now_ms >= g->renew_ms) {
@@ -189,17 +206,21 @@ static void expiry_step(struct grace *g, uint64_t now_ms)
 		if (is_done) {
 			g->expire_ms = 0;
 			g->has_recovered = true;
+			keeper_flag_write(UNMARKED, false);
 			g->validate_ms = g->group.standing != UNPROTECTED ? now_ms : 0;
 			return;
 		}
 		g->retry_ms = now_ms + 10 * RETRY_MS;
 	}
-	if (is_due && now_ms >= g->expire_ms + EXPIRY_MS)
+	if (is_due && now_ms >= g->expire_ms + EXPIRY_MS) {
+		keeper_flag_write(UNMARKED, true);
 		hold_restart(g,
 			     "the filesystem does not let this server mark the records of absent "
 			     "ones; it may be stalled, full or read-only");
-	else if (is_due && g->expiry.pid == 0 && now_ms >= g->retry_ms && !group_is_busy(&g->group))
+	} else if (is_due && g->expiry.pid == 0 && now_ms >= g->retry_ms &&
+		   !group_is_busy(&g->group)) {
 		expiry_spawn(g);
+	}
 }
 
 /* From here on, this server's clients may reclaim from its successor */

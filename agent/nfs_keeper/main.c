@@ -50,7 +50,7 @@ static int sooner_ms(int a_ms, int b_ms)
 static void events_handle(int most_ms)
 {
 	const int grace_ms = grace_step(&keeper.grace);
-	const int due_ms = sooner_ms(grace_ms, stall_step(&keeper.stall, &keeper.grace.group));
+	const int due_ms = sooner_ms(grace_ms, stall_step(&keeper.stall, &keeper.grace));
 	struct pollfd fds[] = { { keeper.signals, POLLIN, 0 },
 				{ keeper.grace.group.fd, POLLIN, 0 } };
 	struct signalfd_siginfo signal;
@@ -168,27 +168,6 @@ static bool server_start(const char *records)
 	return step_run("configure", NULL) && records_lock(records) && ganesha_start();
 }
 
-/* Not through Pacemaker, whose stop would fail while the filesystem holds Ganesha until the fencing */
-static bool server_restart(void)
-{
-	keeper.begun_ms = keeper.reminded_ms = monotonic_ms();
-	keeper.stall = (struct stall){ .server = NULL };
-	grace_reset(&keeper.grace);
-	keeper_log(LOG_NOTICE,
-		   "restarting ganesha.nfsd, because the filesystem may have given it the locks "
-		   "of a lost node");
-	if (!step_run("restart", NULL))
-		return false;
-	keeper_state_write("preparing");
-	job_kill(&keeper.server);
-	while (is_going_on())
-		start_wait();
-	if (!keeper.server.has_ended)
-		return false;
-	keeper_forget(&keeper.server);
-	return is_going_on() && ganesha_start();
-}
-
 /* ---- serving, and the stop ---- */
 
 /* Returns whether Ganesha has to be restarted */
@@ -198,7 +177,7 @@ static bool server_serve(void)
 
 	grace_join(&keeper.grace);
 	stall_watch(&keeper.stall, &keeper.server);
-	while (is_going_on() && !keeper.stall.is_tainted) {
+	while (is_going_on() && keeper.stall.taint == NULL) {
 		events_handle(-1);
 		if (!is_serving && (is_serving = keeper.grace.group.fd >= 0))
 			keeper_state_write("serving");
@@ -211,7 +190,8 @@ static bool server_is_gone(void)
 	return keeper.server.pid == 0 || keeper.server.has_ended;
 }
 
-static void server_stop(void)
+/* Lets the others begin their grace period, before this server's locks are freed */
+static void leaving_announce(void)
 {
 	const uint64_t end_ms = monotonic_ms() + LEAVE_MS;
 	struct group *group = &keeper.grace.group;
@@ -222,10 +202,35 @@ static void server_stop(void)
 	if (!server_is_gone() && !group_has_confirmed(group))
 		keeper_log(LOG_WARNING, "not all servers have confirmed their grace period; they "
 					"may grant this server's locks to others");
+}
+
+/* Not through Pacemaker, whose stop would fail while the filesystem holds Ganesha */
+static bool server_restart(void)
+{
+	keeper_log(LOG_WARNING, "restarting ganesha.nfsd, because %s", keeper.stall.taint);
+	leaving_announce();
+	keeper.begun_ms = keeper.reminded_ms = monotonic_ms();
+	keeper.stall = (struct stall){ .server = NULL };
+	grace_reset(&keeper.grace);
+	if (!step_run("restart", NULL))
+		return false;
+	keeper_state_write("preparing");
+	job_kill(&keeper.server);
+	while (is_going_on())
+		start_wait();
+	if (!keeper.server.has_ended)
+		return false;
+	keeper_forget(&keeper.server);
+	return is_going_on() && ganesha_start();
+}
+
+static void server_stop(void)
+{
+	leaving_announce();
 	/* Its end is the others' signal if it has crashed, so that must not wait for the filesystem */
-	group_leave(group);
+	group_leave(&keeper.grace.group);
 	if (!server_is_gone())
-		(void)kill(keeper.server.pid, SIGTERM);
+		(void)kill(keeper.server.pid, keeper.stall.suspended_ms != 0 ? SIGKILL : SIGTERM);
 	if (!server_is_gone() && !job_wait(&keeper.server, monotonic_ms() + EXIT_MS))
 		job_kill(&keeper.server);
 	if (!server_is_gone())

@@ -8,7 +8,7 @@
  *   ipv4.c      makes Ganesha keep to its address on a node without IPv6
  *   group.c     the keepers of all servers, as a group of corosync
  *   grace.c     keeps the server in its grace period while another one is away
- *   stall.c     suspends the server while the DLM may give it a lost node's locks
+ *   stall.c     suspends the server while a request in progress may get another server's lock
  *   probe.c     the monitor's NFS call
  *   steps.in    cotdb-nfs-steps: the parts of all this that are simpler in the shell
  *
@@ -32,6 +32,8 @@ void children_init(const char *address, const char *steps);
 void keeper_log(int level, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* Replaces the word in the file "state", which the agent reads */
 void keeper_state_write(const char *state);
+/* Makes or removes an empty file, for the agent too */
+void keeper_flag_write(const char *name, bool is_set);
 /* A job of the kind JOB_COMMAND shares the agent's lock on the file "alive", so a stop waits for it. The job's
  * has_ended is set at once if it cannot start. */
 void keeper_spawn(struct job *j, enum job_kind kind, int (*work)(void *arg), const void *arg);
@@ -118,9 +120,10 @@ struct grace {
 	const char *bus;    /* the option of dbus-send for the server's D-Bus */
 
 	bool is_holding;    /* the grace period is renewed until Pacemaker has settled */
-	bool is_asked;	    /* a server waits for group_confirm() */
 	bool has_recovered; /* this server's first grace period has run its course */
-	uint64_t since_ms, reminded_ms;
+	uint64_t since_ms, reminded_ms, renewed_ms;
+	uint64_t
+	    asked_ms; /* another server has been leaving or gone since; 0 after grace_confirm() */
 	uint64_t patience_ms; /* until then, a server that should run is waited for */
 	/* When these are due; 0: never */
 	uint64_t renew_ms, ask_ms, expire_ms, validate_ms, sound_ms;
@@ -131,6 +134,8 @@ struct grace {
 
 /* Joins the group of all servers, which makes them all begin a grace period */
 void grace_join(struct grace *g);
+/* Tells the servers that wait for it that this one grants no more locks */
+void grace_confirm(struct grace *g);
 /* Leaves the group unannounced, and forgets all but this server's name and standing */
 void grace_reset(struct grace *g);
 /* Does what is due, without waiting. Returns within how many ms it has to be called again; -1: only for an event. */
@@ -142,17 +147,17 @@ bool grace_is_broken(const struct grace *g);
 
 struct stall {
 	const struct job *server; /* NULL: it is not watched */
-	bool is_suspended, is_late;
-	/* It may have a lost server's locks, and stays suspended until it is killed */
-	bool is_tainted;
+	bool has_dlm, is_late;
+	const char *taint; /* why it stays suspended until it is killed; NULL: it may go on */
 	unsigned int n_losses;
 	uint64_t sent_ms;
+	uint64_t suspended_ms; /* since then; 0: it runs */
 };
 
-/* Begins to watch, if this node has a filesystem that needs it. *server has to last. */
+/* *server has to last */
 void stall_watch(struct stall *s, const struct job *server);
 /* Follows grace_step(), and returns the same */
-int stall_step(struct stall *s, struct group *g);
+int stall_step(struct stall *s, struct grace *g);
 
 /* ---- probe.c ---- */
 

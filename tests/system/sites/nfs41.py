@@ -99,9 +99,9 @@ class Client:
             self.handle = self.result[12:12 + int.from_bytes(self.result[8:12], "big")]
         return status
 
-    def lock(self, is_reclaim=False):
+    def lock(self, is_reclaim=False, kind=WRITE_LOCK):
         """Of the first byte"""
-        status = self.on_file(words(LOCK, WRITE_LOCK, is_reclaim, 0, 0, 0, 1, 1, 0) + self.state + words(0) + self.id
+        status = self.on_file(words(LOCK, kind, is_reclaim, 0, 0, 0, 1, 1, 0) + self.state + words(0) + self.id
                               + opaque("l"))
         self.lock_state = self.result[:16]
         return status

@@ -12,11 +12,13 @@ import nfs41
 import nfs_cluster
 import release
 import setting_up
-from nfs_cluster import AGENT, EXPORTS, FIRST, SECOND, holder, is_in_grace, move, run_directory, state, wait_served
+from nfs_cluster import AGENT, EXPORTS, FIRST, SECOND
+from nfs_cluster import holder, is_in_grace, move, run_directory, state, wait_served
 from nfs_users import Holder, Repeater, Rival, client, opened
 
 pytestmark = [pytest.mark.long, pytest.mark.seconds(1500)]
 FILE = "projects/file"
+WAITING_LOCK = 4    # WRITEW_LT
 CRASH = f"kill -KILL $(cat {run_directory(FIRST)}/ganesha.pid)"
 
 
@@ -90,8 +92,25 @@ def check_former_servers_locks(c, lock):
     move(c, "p_ip1", 1)
 
 
+def check_request_in_progress(c, disk, lock):
+    """It keeps the second server from beginning its grace period, and could get a lock that the first one frees"""
+    stuck = opened(c, SECOND, "projects/second")
+    stuck.socket.settimeout(2)
+    c.wait("the first server has written what its grace period ends with", lambda: not is_in_grace(c, 1, FIRST), 20, 1)
+    with Holder(c, SECOND, "projects/second") as other, other.reclaiming(), lock.reclaiming(), frozen(disk):
+        with pytest.raises(TimeoutError):
+            stuck.open("projects/new", may_create=True)
+        c.sh(1, f"crm_resource --move -r p_ip1 --node {c.name(2)}")
+        c.wait("the address moves", lambda: has_address(c, 2), 15, 0.5)
+        assert state(c, 2, SECOND) == "preparing"
+    c.sh(1, "crm_resource --clear -r p_ip1")
+    with lock.reclaiming():
+        move(c, "p_ip1", 1)
+
+
 def check_unkillable(c, disk):
     """A write keeps Ganesha in the kernel. Pacemaker would fence the node for this stop."""
+    is_only_busy = f"cd {run_directory(FIRST)} && /usr/libexec/cotdb/cotdb-nfs-steps is_only_busy"
     writer = opened(c, FIRST, "projects/other")
     c.set_meta("p_ip1_nfs", "maintenance", "true", wait=True)
     writer.socket.settimeout(2)
@@ -100,17 +119,21 @@ def check_unkillable(c, disk):
             writer.write(0, b"x")
         done = c.run(1, agent("stop", 25))
         assert done.returncode == 1 and "cannot be killed" in done.stderr
+        c.sh(1, is_only_busy)
+    c.wait("the write ends", lambda: c.fails(1, is_only_busy), 20, 0.5)
     c.sh(1, agent("stop"))
     assert c.fails(1, "pidof ganesha.nfsd")
 
 
 def test_stalled_filesystem(disk, cluster):
     c = begin(cluster, disk)
-    with Holder(c, FIRST, FILE) as lock, Rival(c, SECOND, FILE) as rival:
-        check_moves_while_frozen(c, disk, lock)
-        expect_refused(c, rival)
-        check_former_servers_locks(c, lock)
-        expect_refused(c, rival)
+    with Holder(c, FIRST, FILE) as lock:
+        with Rival(c, SECOND, FILE) as rival:
+            check_moves_while_frozen(c, disk, lock)
+            expect_refused(c, rival)
+            check_former_servers_locks(c, lock)
+            expect_refused(c, rival)
+        check_request_in_progress(c, disk, lock)
     assert c.fencings() == []
     check_unkillable(c, disk)
 
@@ -157,6 +180,54 @@ def test_starts(disk, cluster):
     with Holder(c, FIRST, FILE) as lock, lock.reclaiming():
         move(c, "p_ip1", 2)
     check_many_exports(c)
+
+
+def check_cut_off(c):
+    """Its server has found it in the records, and begins another grace period after it has lost its lock"""
+    silent = opened(c, FIRST, FILE)
+    assert silent.lock() == nfs41.OK
+    c.sh(1, "crm_resource --restart -r p_ip1_nfs", 120)
+    wait_served(c)
+    assert silent.reclaim() == nfs41.OK
+    with Rival(c, SECOND, FILE) as rival:
+        c.wait("the rival has had the lock", rival.has_had_it, 60, 1)
+    with Holder(c, FIRST, "projects/other") as lock:
+        assert opened(c, FIRST, "projects/other").lock(kind=WAITING_LOCK) == nfs41.DENIED
+        c.sh(1, "crm_resource --restart -r p_ip2_nfs", 120)
+        assert is_in_grace(c, 1, FIRST) and silent.reclaim() == nfs41.NO_GRACE
+        assert opened(c, SECOND, "projects/other").lock() == nfs41.DENIED and lock.reclaims == []
+
+
+def check_mark_cannot_be_written(c, records):
+    subprocess.run(["chattr", "+i", records], check=True)
+    try:
+        c.stop_resource("p_ip1_nfs", wait=True)
+        c.wait("the other server says so", lambda: "the pause of NFS cannot end" in reasons(c), 90, 1)
+        assert is_in_grace(c, 2, SECOND)
+    finally:
+        subprocess.run(["chattr", "-i", records], check=True)
+    c.wait("the pause ends", lambda: not is_in_grace(c, 2, SECOND), 90, 1)
+    assert (records / "expired").exists() and c.fails(2, f"test -e {run_directory(SECOND)}/unmarked")
+
+
+def check_mark_during_start(c, records):
+    """This process marks the records, while a start waits for an answer on D-Bus"""
+    (records / "expired").unlink()
+    c.sh(1, "mount --bind /bin/false /usr/bin/dbus-send")
+    c.start_resource("p_ip1_nfs", wait=True)
+    assert state(c, 1, FIRST) == "starting"
+    (records / "expired").touch()
+    c.wait("it stops listening", lambda: FIRST not in c.sh(1, "ss -Htln sport = :2049"), 15, 0.2)
+    c.sh(1, "umount /usr/bin/dbus-send")
+    c.wait("and says why", lambda: "have stopped waiting for this one" in reasons(c), 20, 0.2)
+    wait_served(c)
+
+
+def test_late_reclaims(disk, cluster):
+    c = begin(cluster, disk)
+    check_cut_off(c)
+    for check in check_mark_cannot_be_written, check_mark_during_start:
+        check(c, c.shared_file(f".cotdb/nfs-{FIRST}"))
 
 
 class Killer(Repeater):
