@@ -132,6 +132,23 @@ static void check_stop_order(const struct followers *s, const struct cib_primiti
 	fix_add_stop_order(s->c->f, p->id, cotdb->clone_id);
 }
 
+/* Two such resources share their state on a node, so each one's stop hits the other. Returns whether p repeats one. */
+static bool check_twin(const struct check *c, const struct cib_primitive *p,
+		       const struct cib_primitive *address)
+{
+	for (const struct cib_primitive *other = c->cib->primitives; other < p; other++) {
+		if (!cib_is_follower(other) || cib_is_nfs(other) != cib_is_nfs(p) ||
+		    cib_followed_address(c->cib, other) != address)
+			continue;
+		cib_findings_add(c->f, CIB_RULE_NOT_PLACED, 0, "%s and %s have the same ip",
+				 shown(other->id), p->id);
+		cib_findings_cure(c->f,
+				  "give one of them its own service address as ip, or delete it");
+		return true;
+	}
+	return false;
+}
+
 static void check_follower(struct followers *s, const struct cib_primitive *p)
 {
 	const struct cib_primitive *address = cib_followed_address(s->c->cib, p);
@@ -149,7 +166,7 @@ static void check_follower(struct followers *s, const struct cib_primitive *p)
 				 shown(ip.text));
 		cib_findings_cure(s->c->f,
 				  "set its parameter ip to a service address, or delete it");
-	} else if (!check_dependents(s, p)) {
+	} else if (!check_twin(s->c, p, address) && !check_dependents(s, p)) {
 		check_follows(s, p, address);
 		check_influence(s->c, p);
 		if (cib_is_nfs(p))

@@ -209,18 +209,47 @@ static void nesting_judge(const struct mounts *mounts, const struct nfs_export *
 	free(inner);
 }
 
-static void path_judge(const struct mounts *mounts, const struct nfs_export *x, struct reports *all)
+/* Ganesha opens each part of the path with O_NOFOLLOW (open_dir_by_path_walk()) */
+static bool has_link(const char *path)
 {
-	char real[PATH_MAX];
-	const char *type = mount_of(mounts, x->path, real)->type;
+	char *part = place_tidy(text_copy(path));
+	bool is_link = false;
 	struct stat st;
 
-	/* A server that runs does not notice these two, but none starts any more */
+	for (; part[0] != '\0' && !is_link; *strrchr(part, '/') = '\0')
+		is_link = lstat(part, &st) == 0 && S_ISLNK(st.st_mode);
+	free(part);
+	return is_link;
+}
+
+static bool is_root(const struct mount *m)
+{
+	return path_is_below("/", m->directory);
+}
+
+/* shared: the mount that has the file of exports */
+static void path_judge(const struct mounts *mounts, const struct mount *shared,
+		       const struct nfs_export *x, struct reports *all)
+{
+	char real[PATH_MAX];
+	const struct mount *m = mount_of(mounts, x->path, real);
+	const char *type = m->type;
+	struct stat st;
+
+	/* A server that runs does not notice the first three, but none starts any more */
 	if (is_missing(mounts, x->path)) {
 		report(all, CIB_RULE_NFS_EXPORTS, x->node->line, "%.160s does not exist", x->path);
 		report(all, CIB_RULE_NFS_UNCHECKED, 0, "%.160s does not exist", x->path);
 	} else if (stat(x->path, &st) == 0 && !S_ISDIR(st.st_mode)) {
 		report(all, CIB_RULE_NFS_EXPORTS, x->node->line, "%.160s is no directory", x->path);
+	} else if (has_link(x->path)) {
+		report(all, CIB_RULE_NFS_EXPORTS, x->node->line,
+		       "Ganesha follows no symbolic link in a Path; write %.160s", real);
+	} else if (is_root(m) && !is_root(shared)) {
+		report(
+		    all, CIB_RULE_NFS_EXPORTS, x->node->line,
+		    "%.160s is on each node's own root filesystem, and does not move with a server",
+		    x->path);
 	}
 	if (strncmp(type, "fuse", strlen("fuse")) == 0)
 		report(all, CIB_RULE_NFS_EXPORTS, x->node->line,
@@ -236,7 +265,8 @@ static void places_judge(const struct search *s, const struct mounts *mounts,
 {
 	const char *const guarded[] = { s->exports, s->lock != NULL ? s->lock : s->exports };
 	char *own[] = { place_of(mounts, guarded[0]), place_of(mounts, guarded[1]) };
-	char **places = calloc(e->n + 1, sizeof(*places));
+	char **places = calloc(e->n + 1, sizeof(*places)), real[PATH_MAX];
+	const struct mount *shared = mount_of(mounts, s->exports, real);
 
 	if (places == NULL)
 		abort();
@@ -244,12 +274,12 @@ static void places_judge(const struct search *s, const struct mounts *mounts,
 		const struct nfs_export *x = &e->list[i];
 
 		if (is_on_mount(x))
-			path_judge(mounts, x, all);
+			path_judge(mounts, shared, x, all);
 		nesting_judge(mounts, x, all);
 		if ((places[i] = export_place(mounts, x)) == NULL)
 			report(all, CIB_RULE_NFS_UNCHECKED, 0,
 			       "the export %.100s needs an absolute path, and the FSAL VFS, XFS or "
-			       "CEPH; with GLUSTER, locks do not hold between servers",
+			       "CEPH",
 			       name_of(x));
 		else if (path_is_below(own[0], places[i]) || path_is_below(own[1], places[i]))
 			report(all, CIB_RULE_NFS_EXPOSES, 0, "the export %.100s contains %.100s",
@@ -288,6 +318,8 @@ static int search_run(const void *search)
 	if (c.text == NULL || c.syntax.fatal.line != 0)
 		report(&all, CIB_RULE_NFS_UNCHECKED, 0, "%s", c.refusal);
 	e = nfs_exports_list(&c);
+	if (c.refusal[0] == '\0' && nfs_conf_is_blank(&c))
+		report(&all, CIB_RULE_NFS_EXPORTS, 0, "%.160s is empty", s->exports);
 	nfs_judge_run(&(struct nfs_judge){ &c, &e, note_report, &all });
 	places_judge(s, &mounts, &e, &all);
 	reports_write(&all);

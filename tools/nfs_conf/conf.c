@@ -140,6 +140,11 @@ static void protocols_read(struct nfs_conf *c)
 				"is not served");
 }
 
+bool nfs_conf_is_blank(const struct nfs_conf *c)
+{
+	return c->text != NULL && c->text[strspn(c->text, " \t\r\n")] == '\0';
+}
+
 static bool has_broken_node(const struct nfs_node *block)
 {
 	NFS_EACH (node, block)

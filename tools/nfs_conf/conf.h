@@ -47,6 +47,8 @@ void nfs_conf_free(struct nfs_conf *c);
 void nfs_conf_refuse(struct nfs_conf *c, unsigned int line, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
+/* Whether the file has not even a comment, as after a save that has failed */
+bool nfs_conf_is_blank(const struct nfs_conf *c);
 /* Of the blocks of that kind, the one whose settings count; NULL: there is none */
 const struct nfs_node *nfs_conf_block(const struct nfs_conf *c, enum nfs_block kind);
 /* Whether the block has a good value for that setting, which is then in *number */

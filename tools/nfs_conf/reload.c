@@ -76,6 +76,9 @@ char *nfs_judge_reload(struct nfs_conf *c, const char *running)
 	nfs_judge_run(&(struct nfs_judge){ c, &exports, error_add, e });
 	if (running != NULL && e->new_line != 0)
 		nfs_conf_refuse(c, e->new_line, "%s", e->new_text);
+	if (running != NULL && nfs_conf_is_blank(c))
+		nfs_conf_refuse(
+		    c, 0, "the file of exports is empty; to serve nothing, leave a comment in it");
 	if (fclose(e->out) != 0)
 		abort();
 	nfs_exports_free(&exports);

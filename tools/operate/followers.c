@@ -96,6 +96,9 @@ void followers_announce(struct operation *o)
 			    "Note: %s has failed on %s (%s), and is not waited for. "
 			    "Others may fail in the same way when they restart.",
 			    one->p->id, one->node->name, why_of(one));
+		else if (one->state == CIB_FOLLOWER_DEGRADED)
+			say(o, "Note: %s is degraded on %s (%s), and may not start again.",
+			    one->p->id, one->node->name, why_of(one));
 	}
 	free(list);
 }

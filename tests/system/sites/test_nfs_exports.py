@@ -127,6 +127,15 @@ def test_reload_keeps_the_demand_for_tls(lab):
             assert bool(writers(ours.access())) == (value == "none")
 
 
+def test_symbolic_link_is_not_served(lab):
+    (lab.fs / "link").symlink_to(".")
+    text = export(lab, "link/a", "Access_Type = RW;")
+    with lab.single(text) as single:
+        assert not single.served()
+    (finding,) = lab.findings(text)
+    assert finding.endswith(f"follows no symbolic link in a Path; write {lab.fs / 'a'}")
+
+
 def test_reload_applies_an_edit_of_the_defaults(lab):
     """Ganesha itself would keep RW, and add sys to krb5p"""
     def conf(settings):

@@ -252,6 +252,7 @@ def test_server_that_keeps_crashing(disk, cluster):
         crashes = killer.crashes
         c.wait("further crashes", lambda: is_in_grace(c, 2, SECOND) or killer.crashes > crashes + 2, 90, 0.5)
         assert not is_in_grace(c, 2, SECOND)
+    c.wait("a server answers", lambda: not c.fails(1, f"/usr/libexec/cotdb/cotdb-nfs-keeper probe {FIRST} 1"), 60, 1)
     wait_served(c)
     with Holder(c, FIRST, FILE) as lock, Rival(c, SECOND, FILE) as rival:
         c.wait("it has got over it", lambda: not c.shared_file(f".cotdb/nfs-{FIRST}/expired").exists(), 130, 1)

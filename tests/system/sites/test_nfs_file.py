@@ -59,15 +59,19 @@ def check_reloads(c):
         for _ in range(2):      # Ganesha reads the second text only when it has applied the first
             reload(c, exports().replace(right, wrong))
         assert statuses("more") == statuses("projects") == {nfs41.OK}
-    c.wait("health says so", lambda: "not reloaded: syntax error" in c.run(1, "cotdb health").stdout, 20, 1)
+    c.wait("health says so", lambda: "not reloaded: " in c.run(1, "cotdb health").stdout, 20, 1)
 
     writer = opened(c, FIRST, "projects/after-reload")
     reload(c, exports().replace("10.77.0.0/24", "192.0.2.0/24"))
     c.wait("the removed client is refused", lambda: nfs41.OK not in statuses("projects"), 10, 0.2)
     assert writer.write(0, b"late") != nfs41.OK
-    reload(c, exports())
-    c.wait("it is let in again", lambda: statuses("projects") == {nfs41.OK}, 10, 0.2)
     c.wait("health is content", lambda: "_nfs" not in c.run(1, "cotdb health").stdout, 20, 1)
+
+    renumbered = exports().replace("Export_Id = 1", "Export_Id = 5")    # Ganesha needs two reloads for that
+    reload(c, renumbered)
+    c.wait("health misses the export", lambda: "export 5 is not served" in c.run(1, "cotdb health").stdout, 30, 1)
+    reload(c, renumbered)
+    c.wait("the client is let in again", lambda: statuses("projects") == {nfs41.OK}, 10, 0.2)
 
 
 def check_removal(c):
@@ -94,5 +98,5 @@ def test_own_blocks(disk, cluster):
     wait_served(c)
     assert [client(address).server for address in (FIRST, SECOND)] == [FIRST, SECOND]
     assert sorted(c.sh(k, "ss -Htln sport = :2049").split()[3::5]) == [FIRST + ":2049", SECOND + ":2049"]
-    assert all("not reloaded" in one["exitreason"] for one in c.failures(1))
+    assert all("reload" in one["exitreason"] for one in c.failures(1))
     check_removal(c)

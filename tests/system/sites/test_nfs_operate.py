@@ -185,6 +185,13 @@ def check_rules(c):
     c.set_parameter("p_ip2_nfs", "exports", "/clusterfs/other/exports.conf")
     assert [one["rule"] for one in findings(c)] == ["nfs-directories"]
     c.set_parameter("p_ip2_nfs", "exports", EXPORTS)
+    c.set_parameter("p_ip2_nfs", "ip", FIRST)
+    assert "p_ip1_nfs and p_ip2_nfs have the same ip" in str(findings(c))
+    c.set_parameter("p_ip2_nfs", "ip", SECOND)
+    exports = c.sh(1, f"cat {EXPORTS}")
+    setting_up.write(c, exports.replace("/clusterfs/projects", "/usr/.."), EXPORTS)
+    assert "on each node's own root filesystem" in str(findings(c))
+    setting_up.write(c, exports, EXPORTS)
     c.set_property("maintenance-mode", "false", wait=True)
     assert findings(c) == []
     wait_served(c)

@@ -58,6 +58,7 @@ static const struct {
 	{ "\xEF\xBB\xBF" VFS("/no-fs/a"), SHARE("/no-fs/a"), "nfs-locks " },
 	{ VFS("/no-fuse/a"), "", "nfs-exports " },
 	{ VFS("/no-kernel/a"), "", "" },
+	{ "", "", "nfs-exports " },
 	{ VFS("/no-fs/a") "MDCACHE { Dir_Chunk = 1; }", "", "nfs-setting " },
 };
 

@@ -224,6 +224,8 @@ static void test_reload_refuses_only_new_errors(void **state)
 		{ 4, EXPORT("Sec_Type = sys;"), "" },
 		{ 4, TWINS SECOND("Pseudo = /c; Export_Id = 1;"),
 		  "the same Export_Id as the one in line 1 (line 4 " },
+		{ 4, "\n", "is empty" },
+		{ 4, "# closed\n", "" },
 		{ 4, EXPORT("MaxRead = much;"), "MaxRead needs a number" },
 		{ 4, EXPORT("CLIENT { Clients = \"a\\nb\"; }"),
 		  "the client a?b must not be in quotes" },
