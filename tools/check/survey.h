@@ -9,7 +9,11 @@
 /* The fact "pacemaker"; the caller's to put */
 json *survey_pacemaker(const struct cib *cib);
 /* Whether the resource is cotdb, or one of Samba's daemons */
-bool is_service(const struct cib_primitive *p);
+static inline bool is_service(const struct cib_primitive *p)
+{
+	return cib_is_cotdb(p) || cib_is_smbd(p) || cib_is_winbindd(p) || cib_is_nmbd(p) ||
+	       cib_is_witness(p);
+}
 
 /* Whether `cotdb addresses empty --until-reboot` keeps the addresses off it */
 bool node_stays_empty(const struct cib_node *node);

@@ -69,12 +69,6 @@ static json *service_json(const struct cib *cib, const struct cib_node *node,
 	return to;
 }
 
-bool is_service(const struct cib_primitive *p)
-{
-	return cib_is_cotdb(p) || cib_is_smbd(p) || cib_is_winbindd(p) || cib_is_nmbd(p) ||
-	       cib_is_witness(p);
-}
-
 /* A start of cotdb may have come too early, and so may a start of smbd that has waited for cotdb. Both are repeated. */
 static bool has_failed_for_good(const struct cib_primitive *p, const struct cib_history *h)
 {
