@@ -60,7 +60,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			rendered_check(text, versions[i]);
 			free(nfs_judge_reload(&c, running));
 			free(running);
-			require(c.refusal[0] == '\0');
+			require((c.refusal[0] != '\0') == nfs_conf_is_blank(&c));
 			free(nfs_judge_reload(&c, ""));
 		}
 		require(strchr(c.refusal, '\n') == NULL);

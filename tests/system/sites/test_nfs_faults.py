@@ -247,7 +247,7 @@ def test_server_that_keeps_crashing(disk, cluster):
         c.wait("the first crash", lambda: killer.crashes, 10, 0.1)
         first = time.monotonic()
         c.wait("the rival gets the lock", rival.has_had_it, 400, 0.5)
-        assert time.monotonic() - first < 360, "the bound in limits.md"
+        assert time.monotonic() - first < 360       # the bound in doc/limits.md
         assert lock.reclaims.count(nfs41.OK) > 3 and lock.reclaims[-1] == nfs41.NO_GRACE
         crashes = killer.crashes
         c.wait("further crashes", lambda: is_in_grace(c, 2, SECOND) or killer.crashes > crashes + 2, 90, 0.5)
