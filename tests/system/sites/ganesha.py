@@ -10,8 +10,8 @@ import re
 import signal
 import socket
 import subprocess
-import time
 
+import base
 import build
 import nfs41
 from debian_root import DebianRoot
@@ -26,11 +26,7 @@ IN_CONTAINER = "Allow_Set_Io_Flusher_Fail = true;"
 
 
 def wait(what, condition, seconds=60):
-    deadline = time.monotonic() + seconds
-    while not (result := condition()):
-        assert time.monotonic() < deadline, f"not within {seconds} s: {what}"
-        time.sleep(0.01)
-    return result
+    return base.until(condition, seconds, what)
 
 
 @contextlib.contextmanager

@@ -12,11 +12,11 @@ import pathlib
 import re
 import socket
 import subprocess
-import time
 
 import nfs41
 import nfs_cluster
 from debian_root import DebianRoot, host_release
+from ganesha import wait
 from harness import build
 
 CLONE_NEWNET = 0x40000000
@@ -37,13 +37,6 @@ EXPORT {{ Export_Id = 1; Path = "{export}"; Pseudo = /projects; Protocols = 4; S
 """
 BUS = """<busconfig><listen>unix:path={directory}/bus</listen><auth>EXTERNAL</auth>
 <policy user="root"><allow own="*"/><allow send_destination="*"/><allow receive_sender="*"/></policy></busconfig>"""
-
-
-def wait(what, test, seconds):
-    end = time.monotonic() + seconds
-    while not test():
-        assert time.monotonic() < end, f"expected within {seconds} s: {what}"
-        time.sleep(0.1)
 
 
 class Ganesha:
