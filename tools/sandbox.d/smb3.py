@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """smb3.py: as much of an SMB 3.0 client ([MS-SMB2]) as it takes to open, lock, read and write. Samba's Python binding
-has neither byte-range locks nor durable handles. A request returns the server's status, however long that takes, or
-raises OSError."""
+has neither byte-range locks nor durable handles. A request returns the server's status, or raises OSError. It waits
+however long that takes, unless the connection has a limit for silence, as those of Windows and macOS have."""
 from __future__ import annotations      # Debian 11 has Python 3.9
 
 import contextlib
@@ -9,7 +9,7 @@ import functools
 import os
 import socket
 import struct
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 from samba import credentials, gensec, param
 
@@ -32,6 +32,10 @@ PORT, CONNECT_S = 445, 2
 # The kernel of a node that is paused still acknowledges, so this ends only connections to nodes that are off
 TCP_OPTIONS = {socket.TCP_USER_TIMEOUT: 8000,       # type: ignore[attr-defined]  # older type stubs lack it
                socket.TCP_KEEPIDLE: 2, socket.TCP_KEEPINTVL: 1, socket.TCP_NODELAY: 1}
+# How long a request may go unanswered before the client gives up the connection. Windows: SessTimeout, the Request
+# Expiration Timer of [MS-SMB2] 3.2.2.1, from Microsoft's article "SMB 2.x and SMB 3.0 Timeouts in Windows". macOS:
+# max_resp_timeout with a server that has leases, which is SMB_RESP_TIMO_W_LEASING in Apple's SMBClient-494.
+WINDOWS_SILENCE_S, MACOS_SILENCE_S = 60, 45
 
 
 @functools.cache
@@ -53,8 +57,11 @@ def contexts_packed(contexts: dict[bytes, bytes]) -> bytes:
 
 
 class Connection:
-    def __init__(self, host: str, unconnected: socket.socket | None = None) -> None:
-        """unconnected: a socket of another network namespace"""
+    def __init__(self, host: str, unconnected: socket.socket | None = None, silence_s: float | None = None) -> None:
+        """unconnected: a socket of another network namespace. silence_s: if the server sends nothing for that long
+        while an answer is due, the connection is reset, and the request raises OSError. Real clients wait longer after
+        an interim answer; here it only starts that time anew."""
+        self.silence_s = silence_s
         self.host, self.message_id, self.session_id, self.tree_id = host, 0, 0, 0
         self.body = b""         # of the last answer
         self.socket = unconnected or socket.socket()
@@ -67,21 +74,37 @@ class Connection:
         except OSError:
             self.socket.close()
             raise
-        self.socket.settimeout(None)
+        self.socket.settimeout(silence_s)
+
+    def reset(self) -> None:
+        """Ends the connection with an RST"""
+        self.socket.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        self.socket.close()
+
+    @contextlib.contextmanager
+    def reset_on_silence(self) -> Iterator[None]:
+        try:
+            yield
+        except socket.timeout:
+            if self.silence_s is not None:
+                self.reset()
+            raise
 
     def receive(self, size: int) -> bytes:
         data = b""
-        while len(data) < size:
-            if not (more := self.socket.recv(size - len(data))):
-                raise ConnectionResetError("the server has closed the connection")
-            data += more
+        with self.reset_on_silence():
+            while len(data) < size:
+                if not (more := self.socket.recv(size - len(data))):
+                    raise ConnectionResetError("the server has closed the connection")
+                data += more
         return data
 
     def call(self, command: int, body: bytes) -> int:
         message = HEADER.pack(b"\xfeSMB", HEADER.size, 1, 0, command, 1, 0, 0, self.message_id, 0, self.tree_id,
                               self.session_id) + body
         self.message_id += 1
-        self.socket.sendall(len(message).to_bytes(4, "big") + message)
+        with self.reset_on_silence():
+            self.socket.sendall(len(message).to_bytes(4, "big") + message)
         status, message_id = PENDING, UNASKED
         while status == PENDING or message_id == UNASKED:
             answer = self.receive(int.from_bytes(self.receive(4), "big"))
@@ -173,11 +196,12 @@ class Connection:
 
 def logged_in(dial: Callable[[], Connection], login: str, share: str, guid: bytes = b"", previous_session: int = 0,
               answer_s: float | None = None) -> Connection | None:
-    """One attempt of a client that reconnects. None if there is no server, or it refuses USER%PASSWORD."""
+    """One attempt of a client that reconnects. None if there is no server, or it refuses USER%PASSWORD. answer_s
+    is for a connection without a limit of its own."""
     user, _, password = login.partition("%")
     with contextlib.suppress(OSError), contextlib.ExitStack() as undo:
         smb = dial()
-        undo.enter_context(smb.socket).settimeout(answer_s)
+        undo.enter_context(smb.socket).settimeout(smb.silence_s or answer_s)
         if not smb.log_in(user, password, share, guid, previous_session):
             undo.pop_all()
             return smb
