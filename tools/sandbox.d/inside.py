@@ -99,7 +99,7 @@ def node_main(k):
     ip(f"link set lo up\naddr add {address(conf, k)}/{'64 nodad' if conf['ipv6'] else '24'} dev eth0\n"
        "link set eth0 up\n")
     if conf.get("has_spare_network"):
-        ip(f"addr add {spare_address(k)}/24 dev eth0\n")
+        ip(f"addr add {spare_address(k)}/24 dev eth1\nlink set eth1 up\n")
     running: dict = {}                  # pid -> name
 
     def reap() -> bool:

@@ -26,7 +26,7 @@
       --token MS              corosync's token (1000)   --ipv6          addresses fd77::K
       --no-crypto             corosync does not encrypt
       --writable-usr          packages can be installed in a node
-      --spare-network         each node has 10.79.0.K, too, which `cut` leaves alone
+      --spare-network         each node has 10.79.0.K, too, on eth1, which `cut` leaves alone
       --boot-delay S          of a power cycle (3)      --timeout S     to wait at most (90)
   sandbox daemon [NODE...] [--param NAME=VALUE] [--timeout S] [--no-wait]
                             start the daemon on a cluster made with --bare --install

@@ -42,6 +42,9 @@ class Node:
         write(self.cgroup + "/cgroup.procs", str(self.init))    # from now on it can be killed
         ip(f"link add v{self.k} type veth peer name eth0 address 02:77:00:00:00:{self.k:02x}"
            f" netns {pid}\nlink set v{self.k} master br0 up\n")
+        if self.power.conf.get("has_spare_network"):
+            ip(f"link add w{self.k} type veth peer name eth1 address 02:79:00:00:00:{self.k:02x}"
+               f" netns {pid}\nlink set w{self.k} master br1 up\n")
         self.boots += 1
         self.firewall()
         self.link("root", f"/proc/{self.init}/root")
@@ -57,6 +60,10 @@ class Node:
             os.unlink(path)
         if target:
             os.symlink(target, path)
+
+    def ports(self) -> list:
+        """Its ends at the switches."""
+        return [f"v{self.k}", *[f"w{self.k}"] * bool(self.power.conf.get("has_spare_network"))]
 
     def cuts(self):
         """(peer, port) of every cut of this node; port 0: all packets."""
@@ -83,14 +90,16 @@ class Node:
         if not self.proc:
             return
         # the kernel lives on, and would end the connections of what is killed: without power nobody hears of that
-        subprocess.run(["ip", "link", "set", f"v{self.k}", "down"], stderr=-3, timeout=10)
+        for port in self.ports():
+            subprocess.run(["ip", "link", "set", port, "down"], stderr=-3, timeout=10)
         write(self.cgroup + "/cgroup.kill", "1")
         self.proc.wait(15)
         self.ended()
 
     def ended(self):
         log(f"{self.name} off (status {self.proc.returncode})")
-        subprocess.run(["ip", "link", "del", f"v{self.k}"], stderr=-3, timeout=10)
+        for port in self.ports():
+            subprocess.run(["ip", "link", "del", port], stderr=-3, timeout=10)
         write(self.cgroup + "/cgroup.freeze", "0")
         self.link("root", None)
         self.link("run", None)
@@ -155,6 +164,9 @@ class Power:
             for n in self.machines:
                 n.firewall()
             return "healed"
+        if cmd in ("switch-off", "switch-on"):      # the switch of eth0, for the machines that run now
+            ip("".join(f"link set v{n.k} {'up' if cmd == 'switch-on' else 'down'}\n" for n in self.machines if n.proc))
+            return cmd
         if cmd in ("off", "reboot"):    # off/on/reboot are what fence_sandbox asks for, too
             # Several nodes go in one request, so that none of them has the time to fence another
             for n in [node, *[self.named(who, other) for other in args if other != "hold"]]:
@@ -229,6 +241,8 @@ def supervise():
     # bridge without takes the lowest of its ports, which changes when that node goes: its clients would not be found
     ip("link add br0 address 02:77:00:00:00:fe type bridge stp_state 0 forward_delay 0 mcast_snooping 0\n"
        f"addr add {client_address(power.conf)} dev br0\nlink set lo up\nlink set br0 up\n")
+    if power.conf.get("has_spare_network"):
+        ip("link add br1 up type bridge stp_state 0 forward_delay 0 mcast_snooping 0\n")
     for table in ("iptables", "ip6tables", "arptables"):    # a switch has no filters
         try:
             with open("/proc/sys/net/bridge/bridge-nf-call-" + table, "w") as f:

@@ -2,7 +2,8 @@
 """check_addresses.py: a service address moves when that helps, and only then. The evidence is what the walk has done,
 what the visitors and residents got, and which kernels had the address. cotdb is not asked.
 
-    uprooted    no address leaves a node whose shares have all worked for the last LAG_S
+    uprooted    no address leaves a node whose shares have all worked for the last LAG_S, and none leaves because
+                the switch of all nodes restarts
     hasty       nor one where only the minor share or Kerberos fails, before share_fault_delay is over
     twice       in a round, no address moves more often than there were faults and acts of the admin
     cut-off     no resident is disconnected that could have gone on working. The exception is a move from a node that
@@ -19,6 +20,7 @@ Without fencing that ends processes, two nodes can have an address, and Pacemake
 It also stops the addresses, and then smbd, when an admin refreshes cotdb while that is unmanaged. And it restarts an
 address when fencing is enabled after the address has left a lost node without it (pacemaker.md). A node that is out of
 service may disconnect its residents. So may one whose mount the walk has taken away, or where the walk asks for that.
+A resident that gives up on a silent server was not disconnected: check_health.py judges such a wait.
 
 `stranded` and `nowhere` apply to rounds that leave Pacemaker and the engines alone. When the domain controller has
 been away for all nodes, one that finds it later than the others has CATCH_UP_S more (serving.md). A round is judged
@@ -171,7 +173,9 @@ def check_moves(r: Round, address: Address, nodes: dict[int, Node]) -> Iterator[
             continue
         text, seconds = f"{address.name} has left node{k} after {r}", e.end - nodes[k].refusing_since(e)
         is_early = seconds < SHARE_FAULT_DELAY_S - LAG_S
-        if seconds < 0:
+        if "switch" in r.kinds:
+            yield violation("uprooted", f"{text}, although no other node had a link", e.begin)
+        elif seconds < 0:
             yield violation("uprooted", f"{text}, although all shares worked there", e.begin)
         elif (is_early or "smbd-full" in r.kinds) and has_cut_off(r, address, nodes[k], e):
             yield violation("cut-off", f"{text}, when its users worked, and new ones had failed for {seconds:.0f} s",

@@ -41,7 +41,8 @@ def check(history: History) -> tuple[list[Violation], dict[str, int]]:
         if r.kinds and (kind := r.kinds[0]) in OUTAGES:
             victims = {o.visitor for o in outages if overlaps([(o.begin, o.end)], [(r.begin, r.end)])}
             found += check_round(r, victims)
-            met[kind] += bool(victims) or kind in HARMLESS
+            is_met = any(e.words[1] == "lost" for e in r.events("visit")) if kind == "switch" else bool(victims)
+            met[kind] += is_met or kind in HARMLESS
             tried[kind] = r.begin
     found += [violation("ineffective", f"{kind} kept nobody out", at) for kind, at in tried.items() if not met[kind]]
     return found, {kind: met[kind] for kind in OUTAGES}

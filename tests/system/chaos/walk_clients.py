@@ -10,6 +10,7 @@ import contextlib, itertools, os, random, socket, sys, threading, time
 
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)) + "/../../../tools/sandbox.d")
 import smb3                                                                     # noqa: E402
+from walk_smb import connect                                                    # noqa: E402
 
 WORKERS, SHARE, TABLE = 2, "share", "table"
 KEEP_S, HOLD_S, IDLE_S, ECHO_S = (20, 120), (0.1, 2), (0.1, 1), 0.5
@@ -118,7 +119,7 @@ class Client:
     def connected(self, job):
         """Does the job again and again, as long as one connection lasts"""
         try:
-            self.smb = smb3.Connection(self.address)
+            self.smb = connect(self.address)
         except OSError:
             return
         self.session = f"{self.name}.{next(sessions)}"

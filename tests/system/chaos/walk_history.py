@@ -10,7 +10,8 @@ It happened at some time from BEGIN to END, in seconds of the machine's monotoni
                                       refused (a conflict), lost (no answer, and the connection is gone) or a status
     visit K NAME RESULT               a new client's attempt (walk_visitors.py); RESULT as above, or shared. NAME is
                                       ADDRESS, ADDRESS/minor, ADDRESS/kerberos or all; K is 0, or has that address
-    work K ADDRESS RESULT             a write of a client that stays connected; RESULT is also out: it cannot log in
+    work K ADDRESS RESULT             a write of a client that stays connected; RESULT is also out: it cannot log in, or
+                                      silent: it has given up waiting for an answer
     tidied K [read] [deleted]         what a user could do to a file through node K, on the full filesystem
     nameless 0                        the server's name was deleted from DNS, and has not come back
     address 0 ADDRESS NODE...         these nodes have the service address from now on

@@ -12,6 +12,7 @@ from faults import NotNow
 from harness import base
 from node_faults import smbd_child_crash, syslog_resume, syslog_stall
 from schedule import Fault
+from walk_admin import LINK_UP_S
 from walk_replicas import Undo
 from walk_storage import BACKUP, MINOR, SHARES, VOLUME, StorageAdmin
 import smbd        # of the sandbox, which harness.py knows the way to
@@ -48,6 +49,18 @@ class OutageAdmin(StorageAdmin):
     def use_conf(self, k: int, text: str) -> Undo:
         undo = self.breaks(k, "smb.conf", lambda: self.write_conf(k, self.smb_conf), outlives_boot=True)
         self.write_conf(k, text)
+        return undo
+
+    def do_switch(self, s: Fault) -> Undo:
+        """The clients' switch restarts. corosync has moved to a network of its own before."""
+        def undo() -> None:
+            base.request("switch-on")
+            time.sleep(LINK_UP_S)
+            self.move_to(0)
+
+        self.undo[s] = undo
+        self.move_to(1)
+        base.request("switch-off")
         return undo
 
     # ---- the domain ---------------------------------------------------------------------------------

@@ -76,6 +76,7 @@ OUTAGES = DOMAIN_OUTAGES | {        # their node is chosen when they begin: one 
     "smbd-full": Kind(1, 85, 95, NONE, True), "probes-refused": Kind(1, 40, 50, NONE, False),
     "smbd-start-hangs": Kind(1, 40, 50, OWN, True), "smbd-crash": Kind(1, 0, 0, NONE, True),
     "syslog-stalled": Kind(1, 30, 40, NONE, True),
+    "switch": Kind(1, 12, 20, NONE, False),     # longer than the interval of an address's monitor
 }
 SERVICE_BREAKS = SHARE_BREAKS | OUTAGES     # they leave corosync, Pacemaker and the engines alone
 KINDS = {**SETTINGS, **ACTS, **FAULTS, **BREAKS, **ALONE, **OPENINGS, **OUTAGES}

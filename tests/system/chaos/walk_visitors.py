@@ -8,18 +8,19 @@ allow that.
 
 Each address also has a resident, which stays connected and writes. Those at the nodes' own addresses show whether a
 client could have gone on working there."""
-import contextlib, functools, itertools, os, sys, threading, time
+import contextlib, functools, itertools, os, socket, sys, threading, time
 from collections.abc import Callable, Iterator
 
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)) + "/../../../tools/sandbox.d")
 import smb3                                                                     # noqa: E402
+from walk_smb import connect                                                    # noqa: E402
 
 SHARE, MINOR, EVERY_S, BLOCK_BYTES = "share", "minor", 4, 4096
 
 
 def write_file(login: list[str], address: str, share: str, offsets: Iterator[int]) -> str:
     try:
-        smb = smb3.Connection(address)
+        smb = connect(address)
         with smb.socket:
             if not (status := smb.log_in(*login, share)):
                 status, handle = smb.open("visit-" + address, smb3.SHARE_ALL)
@@ -35,7 +36,7 @@ def open_everywhere(login: list[str], addresses: list[str]) -> str:
     with contextlib.ExitStack() as connections:
         for address in addresses:
             with contextlib.suppress(OSError):
-                smb = smb3.Connection(address)
+                smb = connect(address)
                 connections.enter_context(smb.socket)
                 granted += not (smb.log_in(*login, SHARE) or smb.open("visit-all", smb3.SHARE_NONE)[0])
     return "shared" if granted > 1 else "ok"
@@ -49,14 +50,14 @@ class Resident:
     def work(self) -> str:
         try:
             if not self.smb:
-                self.smb, self.handle = smb3.logged_in(lambda: smb3.Connection(self.address), self.login, SHARE), b""
+                self.smb, self.handle = smb3.logged_in(lambda: connect(self.address), self.login, SHARE), b""
             if not self.smb:
                 return "out"
             status, self.handle = (0, self.handle) if self.handle else \
                 self.smb.open("resident-" + self.address, smb3.SHARE_ALL)
             result = f"{status:#x}" if (status := status or self.smb.write(self.handle, 0, b"r")) else "ok"
-        except OSError:
-            result = "lost"
+        except OSError as e:
+            result = "silent" if isinstance(e, socket.timeout) and e.errno is None else "lost"
         if result != "ok" and self.smb:
             self.smb.socket.close()
             self.smb = None
