@@ -2,6 +2,7 @@
 # What the programs of tools/ share
 noinst_LIBRARIES += libtools.a
 libtools_a_SOURCES = \
+	tools/common/address_agent.c tools/common/address_agent.h \
 	tools/common/authentication_file.c tools/common/authentication_file.h \
 	tools/common/clean.c tools/common/clean.h \
 	tools/common/colour.c tools/common/colour.h \

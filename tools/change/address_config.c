@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <libxml/parser.h>
 #include "daemon/cib/cib_graph.h"
+#include "tools/common/address_agent.h"
 #include "tools/common/service_address.h"
 
 #define STICKINESS_LEAST 100	/* less would not outweigh the scores that spread the addresses */
@@ -505,6 +506,7 @@ xmlDoc *addresses_insert(const struct cluster_state *state, const struct cib_pri
 	in.spec =
 	    (struct layout_spec){ .is_active_passive = is_group,
 				  .is_marked = true,
+				  .has_link_check = address_agent_link_check() != LINK_CHECK_ABSENT,
 				  .addresses = in.list,
 				  .ids = { .smbd = smbd->id, .smbd_clone = outermost(smbd) } };
 	FOR_EACH_PRIMITIVE (p, state->cib)

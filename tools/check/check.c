@@ -143,6 +143,7 @@ int check_run(struct tool *t, const char *cib_file)
 	if (has_corosync && cib_corosync_read(&corosync) != 0 && !is_quiet)
 		fprintf(stderr, "cotdb: corosync does not answer; checking only the CIB\n");
 	rc = check_configuration(cib, &corosync, schema, cib_file == NULL, &f);
+	check_address_failures(cib, cib_file == NULL, &f);
 	tool_default_timeout(t, SIMULATION_MS);
 	check_failover(cib, &corosync, -1, t->timeout_ms, &f);
 	if (cib_file == NULL) {

@@ -34,6 +34,9 @@ void check_in_force(const struct cib *cib, struct json_object *statuses, struct 
  * folder: that of its configuration, /etc/systemd/system */
 void check_systemd(const struct cib *cib, const char *folder, uint32_t nodeid,
 		   struct cib_findings *f);
+/* address_failures.c: findings about service addresses that do not recover from a failure. is_live: the CIB is this
+ * node's, so its IPaddr2 may be asked. */
+void check_address_failures(const struct cib *cib, bool is_live, struct cib_findings *f);
 /* firewall.c: a finding for each of this node's files for nftables that has cotdb-forward's tables */
 void check_firewall(const struct cib *cib, uint32_t nodeid, struct cib_findings *f);
 /* lro.c: with keep_connections, a finding for each of this node's cards below a service address that has LRO on */

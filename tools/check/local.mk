@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 noinst_LIBRARIES += libcheck.a
 libcheck_a_SOURCES = \
+	tools/check/address_failures.c \
 	tools/check/check.c tools/check/check.h \
 	tools/check/cib_check.h \
 	tools/check/cib_cluster.c \

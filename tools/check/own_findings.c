@@ -78,6 +78,7 @@ int check_findings(void)
 	}
 	(void)cib_corosync_read(&corosync);
 	(void)check_configuration(cib, &corosync, CHECK_SCHEMA, true, &f);
+	check_address_failures(cib, true, &f);
 	check_failover(cib, &corosync, memory_fd, SIMULATION_MS, &f);
 	check_smbd_after(cib, &run, build, corosync.own_nodeid, &f);
 	to = json_object_new_object();

@@ -6,6 +6,7 @@
 #include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
+#include "tools/common/address_agent.h"
 #include "tools/common/text_list.h"
 
 #define PREFIX "p_ip"
@@ -65,10 +66,13 @@ static void primitive_add(struct layout_plan *plan, const struct layout_spec *sp
 	layout_set(&o->params, "cidr_netmask", bits);
 	if (a->nic != NULL)
 		layout_set(&o->params, "nic", a->nic);
+	if (spec->has_link_check)
+		layout_set(&o->params, ADDRESS_LINK_CHECK, "false");
 	layout_start_stop(o, 20, 20);
 	(void)layout_monitor(o, LAYOUT_MONITOR_S, LAYOUT_MONITOR_TIMEOUT_S);
 	layout_set(&o->meta, "resource-stickiness",
 		   spec->stickiness != NULL ? spec->stickiness : LAYOUT_STICKINESS);
+	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
 	layout_mark(o, spec);
 }
 

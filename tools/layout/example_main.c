@@ -40,7 +40,9 @@ static const struct {
 	{ "p_ip1",
   "# Addresses for clients. resource-stickiness keeps one where it is when a node comes back: each move ends its\n"
   "# connections. `cotdb addresses add` configures further ones.\n"
-  "# CHANGE: ip, cidr_netmask and nic, twice\n" },
+  "# CHANGE: ip, cidr_netmask and nic, twice\n"
+  "# CHANGE: with resource-agents 4.17 or later, add check_link_status=false after nic, twice. Otherwise a switch\n"
+  "# that restarts moves the addresses. Older agents do not have this parameter, and do not need it.\n" },
 	{ LAYOUT_IPS_ORDER,
   "# An address stops before smbd. It is where smbd runs, each on a node of its own if there are enough.\n" },
 	{ "l_ip1_served",

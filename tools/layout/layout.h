@@ -123,6 +123,9 @@ struct layout_spec {
 	/* An order makes the addresses start after smbd, as up to release 0.5. That needs no node attribute, but they wait
 	 * for the starts on all nodes. */
 	bool has_start_order;
+	/* IPaddr2 has the parameter check_link_status, which new addresses then turn off: their link rule moves them only
+	 * if that helps */
+	bool has_link_check;
 	const char *stickiness;				 /* of the addresses */
 	unsigned int start_s, stop_s, monitor_timeout_s; /* of cotdb */
 	unsigned int smbd_monitor_s;			 /* the interval */

@@ -97,10 +97,10 @@ static void primitive_put(struct line *l, const struct layout_object *o)
 	if (is_long && o->params.n > 0)
 		line_break(l);
 	pairs_put(l, l->is_crm ? "params " : "", &o->params);
-	if (!is_long && !l->is_crm)
+	if (!is_long) {
 		line_break(l);
-	if (!is_long)
 		pairs_put(l, "meta ", &o->meta);
+	}
 	for (const struct layout_op *op = o->op; op < o->op + o->n_ops; op++) {
 		if (is_long || op == o->op)
 			line_break(l);

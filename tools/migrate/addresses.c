@@ -3,6 +3,7 @@
 #include "addresses.h"
 
 #include <stdlib.h>
+#include "tools/common/address_agent.h"
 
 /* The interface may come from a setting, which a problem then names */
 static void nic_add(struct migrate_writer *w, const struct migrate_address *a,
@@ -27,7 +28,10 @@ static void addresses_write(struct migrate_writer *w)
 {
 	const struct migrate_config *c = w->c;
 	struct layout_address *list = calloc(c->addresses, sizeof(*list));
-	struct layout_spec spec = { .addresses = list, .n_addresses = c->addresses };
+	struct layout_spec spec = { .addresses = list,
+				    .n_addresses = c->addresses,
+				    .has_link_check =
+					address_agent_link_check() != LINK_CHECK_ABSENT };
 	struct layout_plan plan = { .n = 0 };
 
 	if (list == NULL)

@@ -268,6 +268,31 @@ static void conditions_write(struct script *s)
 	fputc('\n', s->out);
 }
 
+/* The addresses that stay get a failure-timeout unless they have one, and lose it on the way back */
+static void failure_timeouts_write(struct script *s, bool is_back)
+{
+	const struct migrate_old *old = s->old;
+
+	for (size_t i = 0; i < old->cib->n_primitives; i++) {
+		const struct cib_primitive *p = &old->cib->primitives[i];
+		const struct cib_value v = cib_meta(old->cib, p, "failure-timeout");
+		bool is_served = false;
+
+		for (size_t k = 0; k < old->serveds; k++)
+			is_served |= migrate_is_in(p, old->served[k].id);
+		if (!is_served || cib_address_param(p) == NULL || v.text != NULL ||
+		    v.open_set != NULL)
+			continue;
+		fputs("on \"$cib\" set_on", s->out);
+		word(s, p->id);
+		/* By the way back, the admin may have deleted the address */
+		fputs(is_back ? " --meta --delete-parameter failure-timeout || true\n"
+			      : " --meta --set-parameter failure-timeout "
+				"--parameter-value " LAYOUT_FAILURE_TIMEOUT "\n",
+		      s->out);
+	}
+}
+
 static void change_write(struct script *s)
 {
 	struct migrate_old *old = s->old;
@@ -290,6 +315,7 @@ static void change_write(struct script *s)
 	fputs(s->is_crm ? "END\n" : "", s->out);
 	section_add(s, old->tags);
 	section_add(s, old->constraints);
+	failure_timeouts_write(s, false);
 	FOR_EACH_CHILD (section, xmlDocGetRootElement(old->added), NULL)
 		FOR_EACH_CHILD (n, section, NULL)
 			text_list_add(&w->made, &w->mades, "%s", attr_of(n, "id"));
@@ -486,6 +512,7 @@ static void back_write(struct script *s)
 	}
 	fputc('\n', s->out);
 	originals_write(s);
+	failure_timeouts_write(s, true);
 	fprintf(s->out, "primitives_differ_by %d\n", daemons_count(s->old) - (int)s->w.ids);
 	migrate_comment(&s->w, "Samba waits until ctdbd has the databases, or it would allocate "
 			       "uids that are in use.");

@@ -11,6 +11,7 @@ import used
 from base import SOURCE, die, read
 
 FILE = "doc/examples/cotdb.crm"
+IP_AGENT = "/usr/lib/ocf/resource.d/heartbeat/IPaddr2"
 
 
 def statements() -> list[list[str]]:
@@ -46,6 +47,14 @@ def primitive(name: str, params: dict[str, str], monitor: dict[str, str] | None 
         if part[0] != "params":
             words += part
     return words
+
+
+def address(name: str, ip: str) -> list[str]:
+    """A service address, changed as the example says for the IPaddr2 that is installed."""
+    params = {"ip": ip, "cidr_netmask": "24"}
+    if 'name="check_link_status"' in read(IP_AGENT):
+        params["check_link_status"] = "false"
+    return primitive(name, params)
 
 
 def mount(params: dict[str, str]) -> list[list[str]]:

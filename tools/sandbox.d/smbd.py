@@ -158,7 +158,7 @@ def crm_all(conf):
     mount = real.crm_commands() if real else crm_filesystem()
     return [*mount, *daemon.crm_commands(conf),
             example.primitive("p_smbd", {"winbindd": "true"}, {"timeout": "20s"}), example.statement("c_smbd"),
-            *(example.primitive(f"p_ip{i}", {"ip": ip, "cidr_netmask": "24"}) for i, ip in enumerate(ADDRESSES, 1)),
+            *(example.address(f"p_ip{i}", ip) for i, ip in enumerate(ADDRESSES, 1)),
             *(words if mount else example.without_mount(words) for words in example.constraints())]
 
 

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * resources.c: compares the cluster's resources and properties with the wanted ones. One that is missing is made. One
- * that exists only gets its mark: any other difference is the admin's, and a new parameter would restart it.
+ * that exists only gets its mark, and an address also a failure-timeout, because meta attributes restart nothing. Any
+ * other difference is the admin's, and a new parameter would restart the resource.
  */
 #include "config.h"
 #include "compare.h"
@@ -84,6 +85,27 @@ static bool resource_exists(struct setup *s, const struct layout_object *o,
 	return true;
 }
 
+/* Any value of the admin's stays, also one from the defaults or from a group */
+static void failure_timeouts_add(struct setup *s)
+{
+	struct texts ids = { .n = 0 };
+
+	for (size_t i = 0; i < s->cib->n_primitives; i++) {
+		const struct cib_primitive *p = &s->cib->primitives[i];
+		const struct cib_value v = cib_meta(s->cib, p, "failure-timeout");
+
+		if (!s->owned.is_own[i] || !cib_is_address(p) || v.text != NULL ||
+		    v.open_set != NULL)
+			continue;
+		edit_meta(edit_find(s->after, p->id), "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
+		texts_add(&ids, "%s", p->id);
+	}
+	plan_add_list(
+	    s, "Pacemaker: set the meta attribute failure-timeout=" LAYOUT_FAILURE_TIMEOUT " on",
+	    &ids);
+	texts_free(&ids);
+}
+
 static bool property_exists(struct setup *s, const struct layout_object *o)
 {
 	const char *value = cib_property(s->cib, o->id);
@@ -153,6 +175,7 @@ void resources_compare(struct setup *s, struct layout_plan *wanted)
 			texts_add(&s->plan, "Pacemaker: add %s, which is missing", o->id);
 	}
 	plan_add_list(s, "Pacemaker: set the meta attribute " LAYOUT_MARK " on", &unmarked);
+	failure_timeouts_add(s);
 	if (s->refusals.n == 0) {
 		s->after = edit_merge(s->after, &missing);
 		if (group != NULL)

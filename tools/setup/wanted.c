@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 #include "daemon/cib/cib_corosync.h"
+#include "tools/common/address_agent.h"
 
 /* A monitor has to outlast a pause that corosync tolerates. 0: the default does. */
 static unsigned int monitor_timeout_s(void)
@@ -90,7 +91,7 @@ static bool needs_start_order(const struct setup *s)
 	return true;
 }
 
-/* An existing address is wanted as it is, with its mark */
+/* An existing address is wanted as it is; resources.c gives it its mark and a failure-timeout */
 static void addresses_keep(struct layout_plan *plan, const struct layout_spec *spec)
 {
 	for (size_t i = 0; i < spec->n_addresses; i++)
@@ -151,6 +152,8 @@ struct layout_plan wanted_objects(struct setup *s)
 		.cotdb_params = &(const struct layout_setting){ "keep_connections", "true" },
 		.n_cotdb_params = s->keeps_connections && s->owned.cotdb == NULL,
 		.addresses = addresses,
+		.has_link_check =
+		    s->new_addresses.n > 0 && address_agent_link_check() != LINK_CHECK_ABSENT,
 		.has_start_order = needs_start_order(s),
 		.voters = (const char *const *)s->voters.text,
 		.n_voters = s->voters.n,

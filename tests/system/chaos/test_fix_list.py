@@ -37,6 +37,7 @@ ELSEWHERE = {
     "samba/test_rolling_restart.py": ("health/share-limited", "verify/share-limited"),
     "samba/test_setup.py": ("check/no-resource",),
     "samba/test_setup_again.py": ("check/address-waits",),
+    "samba/test_switch_restart.py": ("check/address-retry", "check/address-link-check"),
     "samba/test_takeover.py": ("check/share-widened", "check/write-list-unused", "check/registry-copy",
                                "check/restriction-lost", "health/home-local", "usermod --home"),
     "samba/test_streams.py": ("health/stream-ids-differ", "check/stream-ids-differ"),

@@ -128,7 +128,8 @@ class OldAgent(Samba):
         gap.end()
         said = self.type("cotdb check")
         print(said, end="")
-        expect("0 errors" in said and "[not-" not in said, "cotdb check misses nothing")
+        expect("0 errors" in said and "[not-" not in said and "[address-retry]" not in said,
+               "cotdb check misses nothing")
         self.type("crm_mon")
         expect(ADDRESS in self.sh(1, "cotdb addresses"), "cotdb follows the address")
         expect_equal([self.output(k, "pidof ctdbd", (0, 1)) for k in (1, 2)], ["", ""], "ctdbd is gone")
