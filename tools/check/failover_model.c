@@ -90,7 +90,7 @@ static bool names_collect(const xmlNode *configuration, xmlHashTable *names)
 
 /* The graph does not repeat an action that is under way, so it is taken to end as expected. Its transition-key is
  * "action:transition:expected exit code:controller". */
-static void pending_end(xmlNode *op)
+static void pending_end(xmlNode *state, xmlNode *op)
 {
 	const char *key = attr_of(op, "transition-key");
 	char code[8];
@@ -101,6 +101,17 @@ static void pending_end(xmlNode *op)
 	attr_set(op, "op-status", "0");
 	attr_set(op, "rc-code", code);
 	attr_set(op, "call-id", number_of(op, "interval", 0) == 0 ? "2000000001" : "2000000000");
+	status_announce_pending(state, op);
+}
+
+static void pendings_end(xmlNode *status)
+{
+	FOR_EACH_CHILD (state, status, "node_state") {
+		FOR_EACH_BELOW (n, child_of(state, "lrm")) {
+			if (is_element(n, "lrm_rsc_op"))
+				pending_end(state, n);
+		}
+	}
 }
 
 static bool is_named(xmlHashTable *names, const char *name)
@@ -120,8 +131,6 @@ static void status_prune(xmlNode *status, const xmlNode *configuration)
 
 		next = element_after(n, status, name == NULL);
 		attr_unset(n, "crm-debug-origin");
-		if (is_element(n, "lrm_rsc_op"))
-			pending_end(n);
 		if (name != NULL && are_listed && !is_pacemakers(name) && !is_named(names, name))
 			element_remove(n);
 	}
@@ -171,6 +180,7 @@ xmlDoc *model_new(const struct cib *cib)
 		if (attr_of(from, kept[i]) != NULL)
 			attr_set(root, kept[i], attr_of(from, kept[i]));
 	}
+	pendings_end(status);
 	status_prune(status, configuration);
 	states_add(cib, status);
 	return model;
@@ -295,8 +305,10 @@ static bool model_run(struct simulation *s, xmlDoc *model, const struct loss *l,
 
 			if (recheck_s > 0 && recheck_s < s->end_s)
 				s->end_s = recheck_s;
-			is_over =
-			    (served_find(s, now, &t, l) && may_end_early) || !transition_moves(&t);
+			/* An smbd that restarts in place moves nothing, but its attribute may */
+			is_over = (served_find(s, now, &t, l) && may_end_early) ||
+				  (!transition_moves(&t) &&
+				   !transition_announces(&t, xmlDocGetRootElement(model)));
 		}
 		if (is_answered && !is_over)
 			transition_apply(&t, xmlDocGetRootElement(model));

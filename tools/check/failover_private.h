@@ -140,7 +140,11 @@ bool model_try(struct simulation *s, const struct loss *l);
 void status_set_up(xmlNode *state, bool is_up);
 /* Records that all actions of the transition have succeeded */
 void transition_apply(const struct transition *t, xmlNode *root);
-/* Removes the node attribute which says that smbd runs there */
+/* Whether it sets the node attribute which says that smbd runs, on a node that lacks it */
+bool transition_announces(const struct transition *t, const xmlNode *root);
+/* Sets or removes that attribute, as the operation that is under way on this node will */
+void status_announce_pending(xmlNode *state, const xmlNode *op);
+/* Removes that attribute */
 void status_lose_smbd(xmlNode *root, const struct cib_primitive *smbd, const struct cib_node *node);
 /* Records that p cannot start on that node; cib was read from root */
 void status_fail(const struct cib *cib, xmlNode *root, const struct cib_primitive *p,

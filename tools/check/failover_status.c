@@ -55,10 +55,37 @@ static xmlNode *child_get(xmlNode *parent, const char *name)
 	return n;
 }
 
-/* cotdb's agent for smbd sets a node attribute while it runs, which the addresses' rules ask for */
+/* ---- the node attribute that cotdb's agent sets while smbd runs, and that the addresses' rules ask for ---- */
+
+/* resource: an <lrm_resource>, or an action's <primitive> */
+static bool has_smbd_agent(const xmlNode *resource)
+{
+	return attr_is(resource, "provider", "cotdb") && attr_is(resource, "type", "smbd") &&
+	       attr_of(resource, "id") != NULL;
+}
+
+/* The caller frees the result. */
+static char *smbd_attribute(const char *id)
+{
+	return text_format("smbd-%.*s", (int)strcspn(id, ":"), id);
+}
+
+static bool smbd_is_announced(const xmlNode *state, const char *id)
+{
+	char *name = smbd_attribute(id);
+	bool is_set = false;
+
+	FOR_EACH_CHILD (set, child_of(state, "transient_attributes"), "instance_attributes") {
+		FOR_EACH_CHILD (v, set, "nvpair")
+			is_set |= attr_is(v, "name", name) && attr_is(v, "value", "1");
+	}
+	free(name);
+	return is_set;
+}
+
 static void smbd_announce(xmlNode *state, const char *id, bool runs)
 {
-	char *name = text_format("smbd-%s", id);
+	char *name = smbd_attribute(id);
 
 	FOR_EACH_CHILD (set, child_of(state, "transient_attributes"), "instance_attributes") {
 		for (xmlNode *v = child_of(set, "nvpair"), *next; v != NULL; v = next) {
@@ -83,6 +110,14 @@ void status_lose_smbd(xmlNode *root, const struct cib_primitive *smbd, const str
 {
 	smbd_announce(state_named(root, node->name), smbd->id, false);
 }
+
+void status_announce_pending(xmlNode *state, const xmlNode *op)
+{
+	if (has_smbd_agent(op->parent) && !is_probe(op))
+		smbd_announce(state, attr_of(op->parent, "id"), !is_stop(op));
+}
+
+/* ---- the history ---- */
 
 /* The action replaces all earlier ones but failures. Without the time of its change, a failure never expires. */
 static void history_add(xmlNode *resource, const char *operation, int code, int expected)
@@ -157,19 +192,46 @@ void status_fail(const struct cib *cib, xmlNode *root, const struct cib_primitiv
 
 /* ---- transitions ---- */
 
+static bool action_is_probe(const xmlNode *op)
+{
+	const char *key = attr_of(op, "operation_key");
+
+	return attr_is(op, "operation", "monitor") && key != NULL && strrchr(key, '_') != NULL &&
+	       strcmp(strrchr(key, '_'), "_0") == 0;
+}
+
+/* The agent sets the attribute in its start and in each monitor, but it may reach the CIB later than the start's result.
+ * So it is not missed until the first monitor has ended, and so has left the graph. */
+static bool action_announces(const xmlNode *op)
+{
+	return is_element(op, "rsc_op") && has_smbd_agent(child_of(op, "primitive")) &&
+	       (attr_is(op, "operation", "start") ||
+		(attr_is(op, "operation", "monitor") && !action_is_probe(op)));
+}
+
+bool transition_announces(const struct transition *t, const xmlNode *root)
+{
+	FOR_EACH_ACTION (op, t, "rsc_op") {
+		if (action_announces(op) &&
+		    !smbd_is_announced(state_named(root, attr_of(op, "on_node")),
+				       action_id(op).text))
+			return true;
+	}
+	return false;
+}
+
 /* Whether no other action of the resource on that node follows it. Recurring monitors do not count. */
 static bool is_last(const struct transition *t, const xmlNode *op)
 {
 	static const char *const latest_first[] = { "promote", "start", "stop", "demote" };
-	const char *key = attr_of(op, "operation_key"), *operation = action_operation(op);
+	const char *operation = action_operation(op);
 	struct action_id id = action_id(op);
 
 	for (size_t i = 0; i < sizeof(latest_first) / sizeof(latest_first[0]); i++) {
 		if (transition_has(t, latest_first[i], id.text, attr_of(op, "on_node")))
 			return operation != NULL && strcmp(operation, latest_first[i]) == 0;
 	}
-	return attr_is(op, "operation", "monitor") && key != NULL && strrchr(key, '_') != NULL &&
-	       strcmp(strrchr(key, '_'), "_0") == 0;
+	return action_is_probe(op);
 }
 
 static xmlNode *history_get(xmlNode *state, const xmlNode *primitive)
@@ -196,8 +258,8 @@ static void action_apply(xmlNode *state, const xmlNode *op)
 	int code = strcmp(operation, "monitor") == 0 ? OCF_NOT_RUNNING : OCF_OK;
 
 	history_add(history_get(state, primitive), operation, code, code);
-	if (attr_is(primitive, "provider", "cotdb") && attr_is(primitive, "type", "smbd"))
-		smbd_announce(state, action_id(op).text, strcmp(operation, "start") == 0);
+	if (has_smbd_agent(primitive))
+		smbd_announce(state, action_id(op).text, action_announces(op));
 }
 
 void transition_apply(const struct transition *t, xmlNode *root)
@@ -209,6 +271,8 @@ void transition_apply(const struct transition *t, xmlNode *root)
 			continue;
 		if (is_element(op, "rsc_op") && action_id(op).text[0] != '\0' && is_last(t, op)) {
 			action_apply(state, op);
+		} else if (action_announces(op)) {
+			smbd_announce(state, action_id(op).text, true);
 		} else if (attr_is(op, "operation", "stonith") && child_of(op, "downed") != NULL) {
 			while (state->children != NULL)
 				element_remove(state->children);
