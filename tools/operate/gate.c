@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 #include "daemon/cib/cib_corosync.h"
+#include "lib/monotonic.h"
 #include "tools/common/run.h"
 
 /* A node takes addresses once the agent's node attribute smbd-RESOURCE is in the CIB. With the agents up to release 0.5,
@@ -102,12 +103,50 @@ static bool is_serving(struct operation *o, const void *name, struct verdict *v)
 	return true;
 }
 
+/* Whether health would still report that node's findings from before the last change, or would soon call them unknown */
+static bool has_stale_findings(const struct node *n)
+{
+	bool has_warning = false;
+
+	FOR_EACH_IN (finding, field(n->serving, "findings"))
+		has_warning |= !field_is(finding, "severity", "info");
+	return n->is_recent && field(n->serving, "check.outdated_ms") != NULL &&
+	       field(n->serving, "check.error") == NULL &&
+	       (has_warning || field_number(n->serving, "check.outdated_ms", 0) >= RETEST_MS / 2);
+}
+
+struct serving_wait {
+	const char *name;
+	uint64_t *findings_end_ms; /* stale findings are waited for until then */
+};
+
+/* Admins run health next, which does not wait as long as a busy node may need for its findings. These only delay the
+ * result: the CIB may never rest. */
+static bool is_serving_and_checked(struct operation *o, const void *arg, struct verdict *v)
+{
+	const struct serving_wait *w = arg;
+	const struct picture *p = cluster_state_picture(o);
+	uint64_t now_ms = monotonic_ms();
+
+	if (!is_serving(o, w->name, v))
+		return false;
+	if (*w->findings_end_ms > now_ms + RETEST_MS)
+		*w->findings_end_ms = now_ms + RETEST_MS;
+	for (const struct node *n = p->nodes; n < p->nodes + p->nodes_n; n++) {
+		if (now_ms < *w->findings_end_ms && has_stale_findings(n))
+			return not_yet(v, "%s is checking the configuration again", n->name);
+	}
+	return true;
+}
+
 int wait_serving(struct operation *o)
 {
 	const char *name = o->t->operands.n > 0 ? o->t->operands.word[0] : NULL;
 	char *failure = text_format("%s does not serve users", name != NULL ? name : "this node");
+	uint64_t findings_end_ms = monotonic_ms() + o->t->timeout_ms / 2;
+	const struct serving_wait w = { name, &findings_end_ms };
 	int code = geteuid() != 0 ? tool_fail_errno(o->t, -EACCES, "cannot ask the daemon")
-				  : await(o, is_serving, name, failure);
+				  : await(o, is_serving_and_checked, &w, failure);
 
 	free(failure);
 	add_bool(o->report, "is_serving", code == 0);
