@@ -17,6 +17,7 @@ CASES = [(cases.kind, case) for cases in (test_fixes.CASES, test_check_fixes.CAS
 ELSEWHERE = {
     "filesystems/test_verify_updates.py": ("verify/lost-updates", "check/filesystem-caches", "check/filesystem-monitor",
                                            "check/mount-vanishes", "gluster volume set"),
+    "monitoring/test_addresses.py": ("ip address show",),
     "samba/long-addresses": ("check/smbd-address",),
     "samba/long-keytabs": ("net ads keytab", "create -P"),
     "samba/long-packages": ("check/smbd-version",),

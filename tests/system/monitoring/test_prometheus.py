@@ -48,10 +48,10 @@ def test_the_dashboard_shows_the_worst(tmp_path):
 class Prometheus:
     """On the clients' network of a sandbox"""
 
-    def __init__(self, tool, directory):
+    def __init__(self, tool, directory, config=None):
         self.client = [tool, "client"]
         targets = [f"10.77.0.{k}:9100" for k in NODES]
-        (directory / "prometheus.yml").write_text(json.dumps({
+        (directory / "prometheus.yml").write_text(config or json.dumps({
             "global": {"scrape_interval": "1s", "evaluation_interval": "1s"}, "rule_files": [str(RULES)],
             "scrape_configs": [{"job_name": "node", "static_configs": [{"targets": targets}]}]}))
         self.process = subprocess.Popen([*self.client, "prometheus", f"--config.file={directory}/prometheus.yml",

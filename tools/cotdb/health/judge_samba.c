@@ -101,10 +101,24 @@ static void disabled_addresses_judge(struct judge *j)
 				     field_text(cib, "resource", "?"));
 }
 
+/* The problems' own fixes are about a resource, which an address that is only in service_addresses does not have */
+static struct instance address_instance(json *address)
+{
+	if (field(address, "resource") != NULL)
+		return (struct instance){ .word = field_text(address, "resource", NULL) };
+	return (struct instance){
+		.word = field_text(address, "address", NULL),
+		.advice = "it is only listed in service_addresses, so whatever moves it, such as "
+			  "keepalived, has to keep it on one node where smbd runs; to see who has "
+			  "it, on each node",
+		.command = "ip address show to ADDRESS",
+	};
+}
+
 static void address_judge(struct judge *j, json *address, bool is_smbd_nowhere)
 {
 	const char *text = field_text(address, "address", "?");
-	struct instance one = { .word = field_text(address, "resource", NULL) };
+	struct instance one = address_instance(address);
 	json *cib = address_resource(j, address);
 
 	FOR_EACH_IN (node, field(address, "no_link_on")) {
@@ -134,6 +148,9 @@ static void address_judge(struct judge *j, json *address, bool is_smbd_nowhere)
 	} else if (may_be_moving(j, address, cib)) {
 		unknown_addf(j, "whether %s is moving: no node has it now", text);
 		j->is_pending |= cib != NULL;
+	} else if (field(address, "resource") == NULL) {
+		problem_addf(j, PROBLEM_ADDRESS_DOWN, one, "%s is on no node where cotdb runs",
+			     text);
 	} else {
 		problem_addf(j, PROBLEM_ADDRESS_DOWN, one, "no node has %s", text);
 	}
