@@ -15,6 +15,7 @@
 #include "keeping.h"
 #include "daemon/cib/cib_corosync.h"
 #include "daemon/cib/cib_fetch.h"
+#include "daemon/common/corosync_crypto.h"
 #include "tools/common/json_print.h"
 #include "lib/json_add.h"
 
@@ -106,11 +107,25 @@ static unsigned int own_watchdog_s(void)
 	return seconds != 0 ? seconds : check_watchdog_read("/etc/sysconfig/sbd");
 }
 
+static bool is_encrypted_by_default(void)
+{
+	cmap_handle_t cmap;
+	bool is_on;
+
+	if (cmap_initialize(&cmap) != CS_OK)
+		return false;
+	is_on = corosync_encrypts_by_default(cmap);
+	(void)cmap_finalize(cmap);
+	return is_on;
+}
+
 int check_configuration(const struct cib *cib, struct cib_corosync *corosync, const char *schema,
 			bool is_live, struct cib_findings *f)
 {
 	if (corosync->is_known)
 		cib_corosync_addresses(corosync);
+	if (corosync->is_crypto_off)
+		corosync->is_crypto_off = !is_encrypted_by_default();
 	cib_check(cib, corosync, NULL, f);
 	check_keeping(cib, f);
 	check_watchdog(cib, corosync, is_live ? own_watchdog_s() : 0, f);

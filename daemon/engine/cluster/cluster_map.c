@@ -217,7 +217,7 @@ static void map_read_settings(struct cluster *c)
 	s->has_two_node = map_is_set(c->cmap, "quorum.two_node") ||
 			  map_is_set(c->cmap, "runtime.votequorum.two_node");
 	s->has_auto_tie_breaker = map_is_set(c->cmap, "quorum.auto_tie_breaker");
-	s->is_encrypted = corosync_is_encrypted(c->cmap);
+	s->is_encrypted = c->is_encrypted_by_default || corosync_is_encrypted(c->cmap);
 	if (map_number(c->cmap, "runtime.config.totem.token", &s->token_ms) != 0)
 		s->token_ms = 0;
 	if (map_number(c->cmap, "runtime.config.totem.consensus", &s->consensus_ms) != 0)
@@ -327,6 +327,7 @@ int cluster_map_open(struct cluster *c)
 	rc = map_read_nodes(c);
 	if (rc != 0)
 		return rc;
+	c->is_encrypted_by_default = corosync_encrypts_by_default(c->cmap); /* may wait */
 	map_read_settings(c);
 	return loop_add(c->engine->loop, c->cmap_fd, POLLIN, c, map_dispatch);
 }

@@ -34,6 +34,7 @@ struct cluster {
 	size_t nodes_n;
 	uint32_t local_nodeid;
 	struct cluster_settings settings;
+	bool is_encrypted_by_default; /* a property of corosync's build, which no reload changes */
 
 	/* cluster_links.c: sets of links by pnn */
 	cmap_handle_t stats;

@@ -14,6 +14,7 @@
 #include <corosync/cmap.h>
 #include <corosync/quorum.h>
 #include "daemon/cib/cib_corosync.h"
+#include "daemon/common/corosync_crypto.h"
 #include "tools/check/findings.h"
 
 /* ---- cmap: lines "key=value" -------------------------------------------------------------------- */
@@ -67,6 +68,32 @@ cs_error_t cmap_get_uint32(cmap_handle_t handle, const char *key, uint32_t *numb
 		return CS_ERR_NOT_EXIST;
 	*number = (uint32_t)strtoul(value, NULL, 10);
 	return CS_OK;
+}
+
+cs_error_t cmap_initialize_map(cmap_handle_t *handle, cmap_map_t which)
+{
+	assert_int_equal(which, CMAP_MAP_STATS);
+	return cmap_initialize(handle);
+}
+
+cs_error_t cmap_get(cmap_handle_t handle, const char *key, void *to, size_t *len,
+		    cmap_value_types_t *type)
+{
+	char value[256];
+
+	(void)handle, (void)to, (void)len, (void)type;
+	return map_get(key, value, sizeof(value)) ? CS_OK : CS_ERR_NOT_EXIST;
+}
+
+/* With the line "grows=", a counter is higher at each reading */
+cs_error_t cmap_get_uint64(cmap_handle_t handle, const char *key, uint64_t *number)
+{
+	static uint64_t readings;
+	uint32_t value = 0;
+	cs_error_t result = cmap_get_uint32(handle, key, &value);
+
+	*number = value + (cmap_get(handle, "grows", NULL, NULL, NULL) == CS_OK ? ++readings : 0);
+	return result;
 }
 
 cs_error_t cmap_get_uint8(cmap_handle_t handle, const char *key, uint8_t *number)
@@ -170,6 +197,33 @@ static void encryption(void **state)
 	}
 }
 
+#define PACKETS	 "stats.knet.handle.tx_crypt_packets="
+#define RELOADED "\nconfig.reload_in_progress=0"
+
+static void encryption_by_default(void **state)
+{
+	static const struct {
+		const char *text;
+		bool is_on;
+	} cases[] = {
+		{ "totem.transport=udpu", false },
+		{ PACKETS "0", false },
+		{ PACKETS "7", true },
+		{ PACKETS "7\ntotem.crypto_hash=sha256", false }, /* it may only sign */
+		{ PACKETS "7\ntotem.crypto_cipher=none", false },
+		{ PACKETS "7\ntotem.secauth=off", false },
+		{ PACKETS "7" RELOADED, false }, /* the reload has removed the cipher */
+		{ PACKETS "7" RELOADED "\ngrows=", true },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		map = cases[i].text;
+		if (corosync_encrypts_by_default(1) != cases[i].is_on)
+			fail_msg("%s", cases[i].text);
+	}
+}
+
 #define NODE(position, nodeid, address)                                                            \
 	"nodelist.node." position ".nodeid=" nodeid "\nnodelist.node." position "." address "\n"
 
@@ -237,6 +291,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(encryption),
+		cmocka_unit_test(encryption_by_default),
 		cmocka_unit_test(addresses),
 		cmocka_unit_test(findings),
 	};
