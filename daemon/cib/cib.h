@@ -141,6 +141,9 @@ const struct cib_primitive *cib_fencing_device(const struct cib *cib, bool is_st
 bool cib_has_fencing_device(const struct cib *cib);
 /* Fencing by the nodes' own watchdogs */
 bool cib_has_watchdog_fencing(const struct cib *cib);
+/* Whether it is a fencing device that is not stopped; and whether such a device may be for the node of this name */
+bool cib_is_running_device(const struct cib_primitive *p);
+bool cib_device_may_fence(const struct cib_primitive *p, const char *name);
 /* Whether a device, or a watchdog, can have a node of this name fenced, as far as the CIB tells */
 bool cib_may_fence(const struct cib *cib, const char *name);
 /* Sets of lib/veto.h: what forbids the fencing of every node, and of this one besides (cib_vetoes.c) */

@@ -46,7 +46,12 @@ static bool map_has(const char *map, const char *name)
 	return false;
 }
 
-static bool device_may_fence(const struct cib_primitive *p, const char *name)
+bool cib_is_running_device(const struct cib_primitive *p)
+{
+	return p->cls != NULL && strcmp(p->cls, "stonith") == 0 && !p->is_stopped;
+}
+
+bool cib_device_may_fence(const struct cib_primitive *p, const char *name)
 {
 	const char *check = cib_pair_value(p->params, p->n_params, "pcmk_host_check");
 	const char *list = cib_pair_value(p->params, p->n_params, "pcmk_host_list");
@@ -63,12 +68,12 @@ static bool has_device(const struct cib *cib, const char *id, size_t len, const 
 	for (size_t i = 0; i < cib->n_primitives; i++) {
 		const struct cib_primitive *p = &cib->primitives[i];
 
-		if (p->cls == NULL || strcmp(p->cls, "stonith") != 0 || p->is_stopped)
+		if (!cib_is_running_device(p))
 			continue;
 		if (id != NULL &&
 		    (p->id == NULL || strlen(p->id) != len || strncmp(p->id, id, len) != 0))
 			continue;
-		if (device_may_fence(p, name))
+		if (cib_device_may_fence(p, name))
 			return true;
 	}
 	return false;

@@ -78,6 +78,7 @@ unit_tests += tests/unit/lib/test_samba_record
 unit_tests += tests/unit/tools/test_archive
 unit_tests += tests/unit/tools/test_bench
 unit_tests += tests/unit/tools/test_check_databases
+unit_tests += tests/unit/tools/test_check_env_file
 unit_tests += tests/unit/tools/test_check_failover
 unit_tests += tests/unit/tools/test_check_nfs
 unit_tests += tests/unit/tools/test_check_nft_conf

@@ -21,15 +21,6 @@
 
 #define SIMULATION_MS 10000U /* cotdb report waits for 15 s */
 
-const char *check_node_name(const struct cib_corosync *c, uint32_t nodeid)
-{
-	for (size_t i = 0; i < c->n_members; i++) {
-		if (c->members[i].nodeid == nodeid)
-			return c->members[i].name;
-	}
-	return "";
-}
-
 static int compare(const void *a, const void *b)
 {
 	const struct cib_finding *x = a, *y = b;
@@ -99,14 +90,6 @@ static void print_json(const struct cib_findings *f, const struct cib_corosync *
 	(void)json_print(out, o, JSON_ON_LINES);
 }
 
-/* Debian's place for SBD's settings, and the others' */
-static unsigned int own_watchdog_s(void)
-{
-	const unsigned int seconds = check_watchdog_read("/etc/default/sbd");
-
-	return seconds != 0 ? seconds : check_watchdog_read("/etc/sysconfig/sbd");
-}
-
 static bool is_encrypted_by_default(void)
 {
 	cmap_handle_t cmap;
@@ -122,13 +105,17 @@ static bool is_encrypted_by_default(void)
 int check_configuration(const struct cib *cib, struct cib_corosync *corosync, const char *schema,
 			bool is_live, struct cib_findings *f)
 {
+	struct sbd_conf sbd;
+
+	if (is_live)
+		sbd_conf_read_own(&sbd);
 	if (corosync->is_known)
 		cib_corosync_addresses(corosync);
 	if (corosync->is_crypto_off)
 		corosync->is_crypto_off = !is_encrypted_by_default();
 	cib_check(cib, corosync, NULL, f);
 	check_keeping(cib, f);
-	check_watchdog(cib, corosync, is_live ? own_watchdog_s() : 0, f);
+	check_watchdog(cib, corosync, is_live ? &sbd : NULL, f);
 	if (is_live) {
 		check_systemd(cib, CHECK_SYSTEMD, corosync->own_nodeid, f);
 		check_firewall(cib, corosync->own_nodeid, f);

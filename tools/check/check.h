@@ -8,6 +8,7 @@
 
 #include <stdbool.h>
 #include "findings.h"
+#include "sbd_conf.h"
 #include "tools/common/tool.h"
 
 #define CHECK_SCHEMA  PKGDATADIR "/cotdb.rng"
@@ -41,11 +42,15 @@ void check_address_failures(const struct cib *cib, bool is_live, struct cib_find
 void check_firewall(const struct cib *cib, uint32_t nodeid, struct cib_findings *f);
 /* lro.c: with keep_connections, a finding for each of this node's cards below a service address that has LRO on */
 void check_lro(const struct cib *cib, uint32_t nodeid, struct cib_findings *f);
-/* watchdog.c: SBD_WATCHDOG_TIMEOUT of that file, in seconds; and the findings about fencing by watchdog. watchdog_s 0:
- * it is not known. */
-unsigned int check_watchdog_read(const char *path);
+/* watchdog.c: the findings about fencing by watchdog. sbd: this node's settings; NULL: the CIB is not this node's */
 void check_watchdog(const struct cib *cib, const struct cib_corosync *corosync,
-		    unsigned int watchdog_s, struct cib_findings *f);
+		    const struct sbd_conf *sbd, struct cib_findings *f);
+/* Whether Pacemaker relies on a node's watchdog: never, after its devices have failed, or for lack of a device */
+enum watchdog_use { WATCHDOG_UNUSED, WATCHDOG_FALLBACK, WATCHDOG_ALONE };
+enum watchdog_use check_watchdog_use(const struct cib *cib, const char *node);
+bool check_is_watchdog_device(const struct cib_primitive *p);
+/* How long Pacemaker waits for a watchdog; 0 also if that is not known. sbd: as above */
+uint64_t check_watchdog_wait_ms(const struct cib *cib, const struct sbd_conf *sbd);
 /* The rules that every caller applies, because they wait for no other program. is_live: the CIB is this node's.
  * Returns 0, or -errno if the schema cannot be used. */
 int check_configuration(const struct cib *cib, struct cib_corosync *corosync, const char *schema,
@@ -56,8 +61,6 @@ int check_run(struct tool *t, const char *cib_file);
 /* The list in its JSON, the caller's to put */
 struct json_object *check_findings_json(const struct cib_findings *f,
 					const struct cib_corosync *corosync);
-/* In corosync's nodelist; "": none */
-const char *check_node_name(const struct cib_corosync *c, uint32_t nodeid);
 /* survey.c: prints what `cotdb health` needs; cib_file as above */
 void check_survey(const char *cib_file);
 /* The same without the findings that cotdb-watch publishes */

@@ -91,3 +91,12 @@ void cib_findings_free(struct cib_findings *f)
 	free(f->list);
 	memset(f, 0, sizeof(*f));
 }
+
+const char *check_node_name(const struct cib_corosync *c, uint32_t nodeid)
+{
+	for (size_t i = 0; i < c->n_members; i++) {
+		if (c->members[i].nodeid == nodeid)
+			return c->members[i].name;
+	}
+	return "";
+}

@@ -18,6 +18,7 @@ libcheck_a_SOURCES = \
 	tools/check/corosync_addresses.c \
 	tools/check/daemons.c \
 	tools/check/databases.c \
+	tools/check/env_file.c tools/check/env_file.h \
 	tools/check/failover.c tools/check/failover.h \
 	tools/check/failover_effects.c \
 	tools/check/failover_memory.c \
@@ -41,6 +42,7 @@ libcheck_a_SOURCES = \
 	tools/check/own_findings.c \
 	tools/check/problems.c \
 	tools/check/rules.def \
+	tools/check/sbd_conf.c tools/check/sbd_conf.h \
 	tools/check/scheduler.c tools/check/scheduler.h \
 	tools/check/share_mounts.c \
 	tools/check/shares.c \
