@@ -307,6 +307,7 @@ struct cib_corosync {
 	bool is_without_quorum;
 	uint32_t token_ms, consensus_ms; /* 0: not known */
 	uint32_t device_sync_ms;	 /* sync_timeout of the quorum device; 0: there is none */
+	uint32_t device_timeout_ms;	 /* its timeout */
 	struct cib_member *members;
 	size_t n_members;
 	/* By cib_corosync_addresses(): addresses that are loopback here, and those of which corosync

@@ -81,17 +81,18 @@ static bool has_no_quorum(void)
 	return is_quorate == 0;
 }
 
-/* The default is that of corosync-qdevice(8) */
-static uint32_t device_sync_ms(cmap_handle_t cmap)
+/* The defaults are those of corosync-qdevice(8) */
+static void device_read(cmap_handle_t cmap, struct cib_corosync *c)
 {
-	uint32_t ms = 30000;
 	char *model = NULL;
 
 	if (cmap_get_string(cmap, "quorum.device.model", &model) != CS_OK)
-		return 0;
+		return;
 	free(model);
-	(void)cmap_get_uint32(cmap, "quorum.device.sync_timeout", &ms);
-	return ms;
+	c->device_timeout_ms = 10000;
+	c->device_sync_ms = 30000;
+	(void)cmap_get_uint32(cmap, "quorum.device.timeout", &c->device_timeout_ms);
+	(void)cmap_get_uint32(cmap, "quorum.device.sync_timeout", &c->device_sync_ms);
 }
 
 int cib_corosync_read(struct cib_corosync *c)
@@ -108,7 +109,7 @@ int cib_corosync_read(struct cib_corosync *c)
 	c->is_waiting_for_all = get_flag(cmap, "runtime.votequorum.wait_for_all_status");
 	(void)cmap_get_uint32(cmap, "runtime.config.totem.token", &c->token_ms);
 	(void)cmap_get_uint32(cmap, "runtime.config.totem.consensus", &c->consensus_ms);
-	c->device_sync_ms = device_sync_ms(cmap);
+	device_read(cmap, c);
 	c->is_without_quorum = has_no_quorum();
 	c->is_crypto_off = !corosync_is_encrypted(cmap);
 	c->can_encrypt = corosync_can_encrypt(cmap);

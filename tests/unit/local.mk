@@ -80,6 +80,7 @@ unit_tests += tests/unit/tools/test_bench
 unit_tests += tests/unit/tools/test_check_databases
 unit_tests += tests/unit/tools/test_check_env_file
 unit_tests += tests/unit/tools/test_check_failover
+unit_tests += tests/unit/tools/test_check_fencing_time
 unit_tests += tests/unit/tools/test_check_nfs
 unit_tests += tests/unit/tools/test_check_nft_conf
 unit_tests += tests/unit/tools/test_check_options

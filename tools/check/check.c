@@ -135,6 +135,7 @@ int check_run(struct tool *t, const char *cib_file)
 	struct cib_corosync corosync = { .is_known = false };
 	struct cib_findings f = { 0 };
 	struct cib *cib = NULL;
+	struct sbd_conf sbd;
 	char error[CIB_TEXT_SIZE];
 	int rc, code;
 
@@ -146,6 +147,9 @@ int check_run(struct tool *t, const char *cib_file)
 		fprintf(stderr, "cotdb: corosync does not answer; checking only the CIB\n");
 	rc = check_configuration(cib, &corosync, schema, cib_file == NULL, &f);
 	check_address_failures(cib, cib_file == NULL, &f);
+	if (cib_file == NULL)
+		sbd_conf_read_own(&sbd);
+	check_fencing_time(cib, &corosync, cib_file == NULL ? &sbd : NULL, &f);
 	tool_default_timeout(t, SIMULATION_MS);
 	check_failover(cib, &corosync, -1, t->timeout_ms, &f);
 	if (cib_file == NULL) {

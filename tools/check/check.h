@@ -51,6 +51,10 @@ enum watchdog_use check_watchdog_use(const struct cib *cib, const char *node);
 bool check_is_watchdog_device(const struct cib_primitive *p);
 /* How long Pacemaker waits for a watchdog; 0 also if that is not known. sbd: as above */
 uint64_t check_watchdog_wait_ms(const struct cib *cib, const struct sbd_conf *sbd);
+/* fencing_time.c: a finding if clients give up before a lost node is fenced. sbd: as above; with it, SBD's disks are
+ * read, which may take 2 s for each fencing device. */
+void check_fencing_time(const struct cib *cib, const struct cib_corosync *corosync,
+			const struct sbd_conf *sbd, struct cib_findings *f);
 /* The rules that every caller applies, because they wait for no other program. is_live: the CIB is this node's.
  * Returns 0, or -errno if the schema cannot be used. */
 int check_configuration(const struct cib *cib, struct cib_corosync *corosync, const char *schema,

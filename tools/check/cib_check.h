@@ -21,6 +21,10 @@ static inline const char *shown(const char *text)
 
 /* Whether the value is known; if it is not, that is reported */
 bool check_is_known(const struct check *c, const char *id, const char *name, struct cib_value v);
+/* Whether Pacemaker runs the DLM */
+bool check_has_dlm(const struct cib *cib);
+/* The longest that Pacemaker waits before it uses this fencing device, by the device's own parameters */
+uint64_t check_device_delay_ms(const struct cib_primitive *p);
 /* Whether the operation recurs while the resource runs */
 bool check_is_monitor(const struct cib_op *op);
 /* Reports a resource whose failed start is never tried again */

@@ -37,7 +37,7 @@ static void check_member(const struct check *c, const struct cib_member *m)
 				 m->name[0] != '\0' ? m->name : "node", id);
 }
 
-static bool has_dlm(const struct cib *cib)
+bool check_has_dlm(const struct cib *cib)
 {
 	for (size_t i = 0; i < cib->n_primitives; i++) {
 		const struct cib_primitive *p = &cib->primitives[i];
@@ -59,7 +59,7 @@ static void check_quorum_policy(const struct check *c)
 						strcasecmp(policy, "fence") != 0 &&
 						strcasecmp(policy, "suicide") != 0);
 
-	if (has_dlm(c->cib) && is_unmounting)
+	if (check_has_dlm(c->cib) && is_unmounting)
 		cib_findings_add(c->f, CIB_RULE_NO_QUORUM_DLM, 0, "it is %s",
 				 policy != NULL ? policy : "stop");
 	else if (policy != NULL && strcasecmp(policy, "ignore") == 0)
@@ -121,6 +121,14 @@ static uint64_t delay_base_ms(const char *value)
 	return most_ms;
 }
 
+uint64_t check_device_delay_ms(const struct cib_primitive *p)
+{
+	const uint64_t base_ms = delay_base_ms(cib_param(p, "pcmk_delay_base").text);
+	const uint64_t max_ms = cib_time_ms(cib_param(p, "pcmk_delay_max").text, 0);
+
+	return base_ms > max_ms ? base_ms : max_ms;
+}
+
 /* The longest that Pacemaker waits on purpose before it fences: with fence_grace below, both act */
 static uint64_t fencing_delay_ms(const struct cib *cib)
 {
@@ -129,16 +137,10 @@ static uint64_t fencing_delay_ms(const struct cib *cib)
 
 	for (size_t i = 0; i < cib->n_primitives; i++) {
 		const struct cib_primitive *p = &cib->primitives[i];
-		uint64_t base_ms, max_ms;
 
-		if (p->cls == NULL || strcmp(p->cls, "stonith") != 0)
-			continue;
-		base_ms = delay_base_ms(cib_param(p, "pcmk_delay_base").text);
-		max_ms = cib_time_ms(cib_param(p, "pcmk_delay_max").text, 0);
-		if (base_ms > max_ms)
-			max_ms = base_ms;
-		if (max_ms > device_ms)
-			device_ms = max_ms;
+		if (p->cls != NULL && strcmp(p->cls, "stonith") == 0 &&
+		    check_device_delay_ms(p) > device_ms)
+			device_ms = check_device_delay_ms(p);
 	}
 	return delay_ms + device_ms;
 }

@@ -27,6 +27,7 @@ libcheck_a_SOURCES = \
 	tools/check/failover_private.h \
 	tools/check/failover_resources.c \
 	tools/check/failover_status.c \
+	tools/check/fencing_time.c \
 	tools/check/findings.c tools/check/findings.h \
 	tools/check/firewall.c \
 	tools/check/fix_layout.c tools/check/fix_layout.h \
