@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""The fixes of `cotdb check` for corosync's nodes and votes are tried on clusters with Samba."""
+"""The fixes of `cotdb check` for corosync's nodes and votes, and for fencing, are tried on clusters with Samba."""
+import json
 import re
 import subprocess
 import tempfile
@@ -58,7 +59,8 @@ def survives_loss(r, lost, left):
 
 @case("votes", "crypto-off", "corosync-keygen", "corosync-cfgtool -R")
 def _(r):
-    edit(r, r"(crypto_\w+): \w+", r"\1: none")
+    """No cipher is named any more, but knet's counters still show that it has encrypted"""
+    edit(r, r"(crypto_\w+): \w+", r"#\1")
     reload(r)
     r.c.sh(1, "rm /etc/corosync/authkey")
     fix = r.fix("crypto-off")
@@ -66,10 +68,41 @@ def _(r):
     r.c.sh(1, "cp /etc/corosync/authkey /clusterfs/key")
     r.c.sh(2, "mv /clusterfs/key /etc/corosync/authkey")
     for option in "crypto_cipher", "crypto_hash":
-        edit(r, option + ": none", r.part(fix, option + r": \w+"))
+        edit(r, "#" + option, r.part(fix, option + r": \w+"))
     r.do(fix, "corosync-cfgtool -R")
     r.expect_mended("crypto-off")
     assert r.c.fencings() == []
+
+
+@case("votes", "fencing-slow")
+def _(r):
+    r.c.sh(1, "crm_resource -r fencing -p pcmk_delay_max -v 40s")
+    r.fix("fencing-slow", "47 s (corosync 7 s, fencing delays 40 s)", "shorter delays")
+    r.c.sh(1, "crm_resource -r fencing -d pcmk_delay_max")
+    r.expect_mended("fencing-slow")
+
+
+@case("votes", "watchdog-unsafe watchdog-unchecked")
+def _(r):
+    """On a shadow of the CIB, because Pacemaker would not accept these properties without sbd"""
+    def found(path, text):
+        r.c.sh(1, f"mkdir -p /etc/sysconfig && printf '{text}' >{path}")
+        report = json.loads(r.c.run(1, "CIB_shadow=x CIB_shadow_dir=/run cotdb check --json --timeout 60s", 120).stdout)
+        r.c.sh(1, "rm " + path)
+        return {(one["rule"], one["severity"]) for one in report["findings"]
+                if one["rule"].startswith("watchdog-") and one["rule"] != "watchdog-two-node"}
+
+    r.c.sh(1, """set -e; cibadmin -Q | sed 's/validate-with="[^"]*/validate-with="none/' >/run/shadow.x
+        export CIB_file=/run/shadow.x; cibadmin --delete --xpath '//primitive[@class="stonith"]'
+        crm_attribute -n have-watchdog -v true; crm_attribute -n stonith-watchdog-timeout -v 30s
+        crm_attribute -n stonith-timeout -v 60s""")
+    for path in "/etc/default/sbd", "/etc/sysconfig/sbd":
+        assert found(path, "SBD_WATCHDOG_TIMEOUT = 30") == {("watchdog-timeout", "warning")}
+        assert found(path, "SBD_DEVICE=/dev/shared/sbd") == {("watchdog-unsafe", "error")}
+    assert found(path, "SBD_WATCHDOG_DEV=/dev/null") == {("watchdog-unsafe", "error")}
+    assert found(path, r"SBD_WATCHDOG_TIMEOUT=15\0") == {("watchdog-unchecked", "warning")}
+    assert found(path, "SBD_WATCHDOG_TIMEOUT=15") == set()
+    r.fixed |= {"watchdog-unsafe", "watchdog-unchecked"}
 
 
 @case("votes", "node-no-name", "crm_node --list")
