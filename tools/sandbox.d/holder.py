@@ -7,6 +7,8 @@ still has afterwards, the server has kept.
     holder.open("file", smb3.SHARE_NONE, PERSISTENT)
     holder.lock(0)
     holder.write(0, b"data")            # returns when it is written, on whichever node; or raises Lost
+
+A Holder retries whatever the server refuses. An Impatient one is as strict as Windows and macOS are known to be.
 """
 from __future__ import annotations      # Debian 11 has Python 3.9
 
@@ -29,6 +31,8 @@ class Lost(Exception):
 
 
 class Holder:
+    attempts = ERRORS
+
     def __init__(self, dial: Callable[[], smb3.Connection], login: str, share: str,
                  report: Callable[[str], object] = lambda what: None) -> None:
         """dial: makes a connection, or raises OSError. report is called with "disconnected", "connected HOST", "denied
@@ -106,14 +110,14 @@ class Holder:
             self.report(f"denied {status:#x}")
             self.disconnect()
             denied_at = denied_at or time.monotonic()
-            if time.monotonic() - denied_at > self.denied_s:
+            if time.monotonic() - denied_at >= self.denied_s:
                 raise Lost(f"its reclaim is denied for {self.denied_s:g} s: {status:#x}")
             time.sleep(AGAIN_S)
 
     def ask(self, request: Callable[[smb3.Connection], int], *other_answers: int) -> int:
         """Repeats the request until the status is success, or one of the others"""
         errors = 0
-        while errors < ERRORS:
+        while errors < self.attempts:
             smb = self.smb or self.reclaim()
             try:
                 if (status := request(smb)) in (smb3.SUCCESS, *other_answers):
@@ -123,7 +127,7 @@ class Holder:
             except OSError:
                 pass
             self.disconnect()
-        raise Lost(f"a request fails {ERRORS} times: {status:#x}")
+        raise Lost(f"a request fails {errors} times: {status:#x}")
 
     def lock(self, offset: int) -> bool:
         """Locks a byte; False if it is locked already, as it may also be by a first try whose answer was lost"""
@@ -150,3 +154,19 @@ class Holder:
         except OSError:
             pass
         self.disconnect()
+
+
+class Impatient(Holder):
+    """Resets a connection that is silent for silence_s, and takes the first refusal of a reclaim or another request as
+    final. macOS tries each reclaim once: see smb2fs_reconnect() in Apple's SMBClient-494."""
+    attempts = 1
+
+    def __init__(self, dial: Callable[[], smb3.Connection], login: str, share: str,
+                 report: Callable[[str], object] = lambda what: None, silence_s: float = smb3.MACOS_SILENCE_S) -> None:
+        def dial_limited() -> smb3.Connection:
+            smb = dial()
+            smb.silence_s = silence_s
+            return smb
+
+        super().__init__(dial_limited, login, share, report)
+        self.denied_s = 0

@@ -30,7 +30,6 @@ from holder import PERSISTENT, Holder, Lost
 from samba_client import Conn, Link, is_in_use, login
 
 FILES = 50              # that are written in turn
-ANSWER_S = 60           # as Windows has it
 TRY_S = 0.2             # for one SYN: TCP itself would repeat it after 1, 3 and 7 s
 LEDGER, LINE, LINE_S = "ledger", b"%07d\n", 0.05
 WRITE_DATA, OPEN_IF = 2, 3      # [MS-SMB2] 2.2.13
@@ -62,7 +61,7 @@ def dial(conf: str, user: str, host: str, share: str) -> Conn:
     while not is_there(host):
         if is_over():
             sys.exit("ended without a connection")
-    conn = login(conf, user, host, share, ANSWER_S)
+    conn = login(conf, user, host, share, smb3.WINDOWS_SILENCE_S)
     say("connected")
     return conn
 
