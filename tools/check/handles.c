@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * handles.c: shares that ask for continuous availability and cannot have it (smbd.h).
+ * handles.c: shares that ask for continuous availability, or announce it, and cannot have it (smbd.h).
  *
  * smbd says nothing if it cannot: the admin finds out when the loss of a node costs handles or writes. The
  * conditions are those of Samba 4.25.4, and each names its function there.
@@ -9,6 +9,7 @@
 #include "smbd.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #define ASKS	  "continuous availability"
@@ -102,8 +103,30 @@ static void cause_add(const char *name, const char *value, const char *fix, void
 		cib_findings_cure(s->findings, "%s" RESTART, fix);
 }
 
-void check_handles(const struct smb_conf *conf, size_t section, bool has_local_ids, uint32_t nodeid,
-		   struct cib_findings *f)
+/* A version that cannot be read counts as a new one */
+static bool is_before_4_25(const char *version)
+{
+	char *end;
+
+	return strncmp(version, "4.", 2) == 0 && strtoul(version + 2, &end, 10) < 25 && *end == '.';
+}
+
+/* From 4.25 on, smbd_smb2_tree_connect() allows only read leases on a share that announces continuous availability,
+ * unless an undocumented setting allows more. A durable handle needs a handle lease (H); a persistent one does not. */
+static bool announcement_costs_handles(const struct smb_conf *conf, size_t section,
+				       const char *version)
+{
+	const bool scales_out = smb_conf_bool(conf, section, "smb3 share cap:SCALE OUT", true);
+	const char *mask =
+	    smb_conf_text(conf, section,
+			  scales_out ? "smb3 ca so:max lease mask" : "smb3 ca:max lease mask", "R");
+
+	return !is_before_4_25(version) && !smb_conf_bool(conf, 0, "persistent handles", false) &&
+	       strchr(mask, 'H') == NULL;
+}
+
+void check_handles(const struct smb_conf *conf, size_t section, bool has_local_ids,
+		   const char *version, uint32_t nodeid, struct cib_findings *f)
 {
 	struct share s = { .conf = conf,
 			   .section = section,
@@ -113,6 +136,12 @@ void check_handles(const struct smb_conf *conf, size_t section, bool has_local_i
 
 	if (!s.asks && !smb_conf_bool(conf, section, ANNOUNCES, false))
 		return;
+	if (!s.asks && announcement_costs_handles(conf, section, version)) {
+		cib_findings_add(f, CIB_RULE_NO_DURABLE_HANDLES, nodeid, "[%.80s]%s",
+				 conf->sections[section].name,
+				 version[0] == '\0' ? ": Samba's version is unknown" : "");
+		return;
+	}
 	/* smbd grants persistent handles even with local opens. They never go stale (share_entry_stale_pid()), and only
 	 * a node that has the open can expire them (cleanup_ph()). */
 	if (smb_conf_bool(conf, 0, "persistent handles", false) &&

@@ -207,8 +207,8 @@ static void check_lock_directory(const struct smb_conf *conf, const struct mount
 				 m->type);
 }
 
-void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t nodeid,
-		  struct cib_findings *f)
+void check_shares(const struct smb_conf *conf, const char *mounts_path, const char *version,
+		  uint32_t nodeid, struct cib_findings *f)
 {
 	struct share s = { .conf = conf };
 	struct share_roots *roots;
@@ -237,8 +237,8 @@ void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t
 		check_root(&s, nodeid, f);
 		check_share_caches(conf, s.section, s.mount->type, &caches, nodeid, f);
 		check_handles(conf, s.section,
-			      device_number_counts(&s) != NULL || all_are_local(&s) != NULL, nodeid,
-			      f);
+			      device_number_counts(&s) != NULL || all_are_local(&s) != NULL,
+			      version, nodeid, f);
 	}
 	share_roots_free(roots);
 	mounts_free(&mounts);

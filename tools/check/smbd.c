@@ -229,7 +229,8 @@ static void check_one(const struct cib *cib, const struct cib_primitive *smbd,
 		return;
 	if (!conf_read(c, path, &conf, &log, nodeid, f))
 		goto out;
-	check_shares(&conf, MOUNTS_PATH, nodeid, f);
+	check_shares(&conf, MOUNTS_PATH, is_ours ? field_text(c->build, "version", "") : "", nodeid,
+		     f);
 	check_share_mounts(cib, smbd, &conf, MOUNTS_PATH, f);
 	if (c->reads_storage) {
 		check_lock_exposure(cib, &conf, c->timeout_ms / 2, nodeid, f);

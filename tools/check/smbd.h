@@ -43,9 +43,10 @@ bool multichannel_is_chosen(const char *log);
 void check_multichannel(const struct cib *cib, const struct smb_conf *conf, const char *log,
 			uint32_t nodeid, struct cib_findings *f);
 
-/* Checks only the shares' locks and handles. mounts_path: the table of this node's mounts, such as /proc/self/mounts */
-void check_shares(const struct smb_conf *conf, const char *mounts_path, uint32_t nodeid,
-		  struct cib_findings *f);
+/* Checks only the shares' locks and handles. mounts_path: the table of this node's mounts, such as /proc/self/mounts;
+ * version: smbd's, such as "4.25.4-Debian", or "" if it is unknown */
+void check_shares(const struct smb_conf *conf, const char *mounts_path, const char *version,
+		  uint32_t nodeid, struct cib_findings *f);
 
 /* share_mounts.c: whether that smbd is tied to the resources that mount its shares */
 void check_share_mounts(const struct cib *cib, const struct cib_primitive *smbd,
@@ -85,9 +86,9 @@ void check_databases_agree(const struct cib *cib, struct json_object *statuses,
 			   struct cib_findings *f);
 
 /* handles.c: whether that share has the continuous availability that it asks for. has_local_ids: nodes may
- * have different ids for one of its files */
-void check_handles(const struct smb_conf *conf, size_t section, bool has_local_ids, uint32_t nodeid,
-		   struct cib_findings *f);
+ * have different ids for one of its files; version: as for check_shares() */
+void check_handles(const struct smb_conf *conf, size_t section, bool has_local_ids,
+		   const char *version, uint32_t nodeid, struct cib_findings *f);
 /* Calls found() for each setting that rules out persistent handles on that share; the texts are lent until it returns */
 typedef void handles_obstacle(const char *name, const char *value, const char *fix, void *arg);
 void handles_obstacles_find(const struct smb_conf *conf, size_t section, handles_obstacle *found,

@@ -39,6 +39,7 @@ ELSEWHERE = {
     "samba/test_setup.py": ("check/no-resource",),
     "samba/test_setup_again.py": ("check/address-waits",),
     "samba/test_switch_restart.py": ("check/address-retry", "check/address-link-check"),
+    "samba/test_setup_continuous.py": ("check/no-durable-handles",),
     "samba/test_takeover.py": ("check/share-widened", "check/write-list-unused", "check/registry-copy",
                                "check/restriction-lost", "health/home-local", "usermod --home"),
     "samba/test_streams.py": ("health/stream-ids-differ", "check/stream-ids-differ"),

@@ -13,12 +13,13 @@ from other_version import pretend_build
 from setting_up import SETUP, answer, begin, health_problems, killed_after_one_change, prepare_by_hand, refuses, \
     smbd, user_add
 import smb3
-from holder import DURABLE, PERSISTENT, PLAIN, Holder
+from holder import DURABLE, PERSISTENT, PLAIN, Holder, Lost
 
 pytestmark = pytest.mark.long
-CONTINUOUS = "cotdb setup --continuous PROJECTS --share vms=/clusterfs/vms --continuous vms"
+CONTINUOUS = "cotdb setup --continuous PROJECTS --share accounts=/clusterfs/accounts --continuous accounts"
 RESTART = "restart smbd on all nodes"
 CONF, MULTICHANNEL = "/etc/samba/smb.conf", "server multi channel support"
+ANNOUNCES = "smb3 share cap:CONTINUOUS AVAILABILITY"
 IOCTL, QUERY_INTERFACES = 11, 0x1401fc
 OBSTACLES = ("projects", "kernel oplocks", "yes"), ("global", "posix locking", "yes"), ("global", "strict sync", "no")
 
@@ -66,6 +67,20 @@ def expect_multichannel_off(c):
     assert not has_multichannel()
 
 
+def expect_announcement_reported(c):
+    """What lets Windows use the witness service of an older Samba costs the durable handles of Samba 4.25"""
+    for section in "projects", "global":
+        c.sh(1, f"net conf setparm {section} '{ANNOUNCES}' yes; smbcontrol smbd reload-config")
+        with pytest.raises(Lost, match="no durable handle is granted"):
+            client("projects", DURABLE)
+        assert re.search(r"^warning: .*\[projects\].*\[no-durable-handles\]", c.sh(1, "cotdb check"), re.M)
+        c.sh(1, f"net conf delparm {section} '{ANNOUNCES}'; smbcontrol smbd reload-config")
+        holder = client("projects", DURABLE)
+        holder.close()
+        holder.disconnect()
+    assert "durable" not in c.sh(1, "cotdb check")
+
+
 def expect_obstacles_refused(c):
     c.sh(1, "; ".join(f"net conf setparm {section} '{name}' {value}" for section, name, value in OBSTACLES))
     c.sh(1, f"cp {CONF} /run/; sed -i '/clustering/a ctdb:smbXsrv_open_global.tdb = no' {CONF}; "
@@ -87,7 +102,7 @@ def expect_write_through(c):
     print(*done["plan"], *done["notes"], sep="\n")
     assert RESTART not in str(done["plan"]) and "still lose their open files and locks" in str(done["notes"])
     assert writes_through(c, connected)
-    durable = client("vms", DURABLE)
+    durable = client("accounts", DURABLE)
     assert writes_through(c, durable)
     durable.disconnect()
     assert not durable.lock(0), "it has reclaimed its handle, with the lock"
@@ -109,7 +124,7 @@ def expect_persistent(c):
     assert "experimental" in str(answer(c, 1, CONTINUOUS + " --yes")["notes"])
     more = " --share more=/clusterfs/more --continuous more --yes"
     assert RESTART not in str(answer(c, 1, "cotdb setup" + more)["plan"])
-    holders = [client(share, PERSISTENT) for share in ("projects", "vms", "more")]
+    holders = [client(share, PERSISTENT) for share in ("projects", "accounts", "more")]
     answer(c, 1, "cotdb setup --undo --yes")        # which stops cotdb on all nodes
     answer(c, 1, SETUP + more)
     for holder in holders:
@@ -128,6 +143,7 @@ def test_new_and_existing_shares(cluster):
     expect_multichannel_off(c)
     expect_obstacles_refused(c)
     if smbd.has_persistent_handles():
+        expect_announcement_reported(c)
         c.sh(1, "net conf setparm global 'persistent handles' no")
     expect_write_through(c)
     if smbd.has_persistent_handles():

@@ -197,11 +197,46 @@ static void settings(void **state)
 		struct smb_conf conf;
 
 		assert_int_equal(smb_conf_parse(strdup(rows[i].conf), &conf), 0);
-		check_shares(&conf, mounts, 1, &f);
+		check_shares(&conf, mounts, "4.22.11-Debian", 1, &f);
 		findings_expect(&f, i, rows[i].found);
 		smb_conf_free(&conf);
 	}
 	(void)unlink(mounts);
+}
+
+static void announcement_by_version(void **state)
+{
+#define ANNOUNCED SHARE("/a") ANNOUNCES "yes\n"
+#define HARMLESS  "handles-announced [s]: persistent handles = no;"
+#define COSTLY	  "no-durable-handles [s];"
+	static const struct {
+		const char *version, *conf, *found;
+	} cases[] = {
+		{ "4.24.5", GLOBAL ANNOUNCED, HARMLESS },
+		{ "4.25.0rc1", GLOBAL ANNOUNCED, COSTLY },
+		{ "4.100.0", GLOBAL ANNOUNCED, COSTLY },
+		{ "5.0.0", GLOBAL ANNOUNCED, COSTLY },
+		{ "4.x", GLOBAL ANNOUNCED, COSTLY },
+		{ "", GLOBAL ANNOUNCED, "no-durable-handles [s]: Samba's version is unknown;" },
+		{ "", GLOBAL SHARE("/a"), "" },
+		{ "4.25.4", GLOBAL ANNOUNCES "yes\n" SHARE("/a"), COSTLY },
+		{ "4.25.4", GLOBAL ANNOUNCES "yes\n" SHARE("/a") ANNOUNCES "no\n", "" },
+		{ "4.25.4", GLOBAL ANNOUNCED "\tsmb3 ca so:max lease mask = RWH\n", HARMLESS },
+		{ "4.25.4", GLOBAL ANNOUNCED "\tsmb3 ca:max lease mask = RWH\n", COSTLY },
+		{ "4.25.4", GLOBAL ANNOUNCED ASKS NO_POSIX, CANNOT("persistent handles = no") },
+		{ "4.25.4", HANDLES ANNOUNCED NO_POSIX, "" },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct cib_findings f = { 0 };
+		struct smb_conf conf;
+
+		assert_int_equal(smb_conf_parse(strdup(cases[i].conf), &conf), 0);
+		check_handles(&conf, 1, false, cases[i].version, 1, &f);
+		findings_expect(&f, i, cases[i].found);
+		smb_conf_free(&conf);
+	}
 }
 
 #define CLONE(id, agent, name, value)                                                              \
@@ -305,8 +340,9 @@ static void no_dump(void **state)
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = { cmocka_unit_test(settings), cmocka_unit_test(old_samba),
-					    cmocka_unit_test(no_dump),
+	const struct CMUnitTest tests[] = { cmocka_unit_test(settings),
+					    cmocka_unit_test(announcement_by_version),
+					    cmocka_unit_test(old_samba), cmocka_unit_test(no_dump),
 					    cmocka_unit_test(mounts_of_pacemaker) };
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
