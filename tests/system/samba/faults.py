@@ -5,6 +5,7 @@ import concurrent.futures
 import contextlib
 import os
 import re
+import select
 import struct
 import time
 from collections.abc import Callable, Iterator
@@ -13,6 +14,7 @@ from answers import Answers, begin
 from harness import PATIENCE, cotdb_status
 from smb import smbd
 from smb2 import DELETE, OK, Connection, socket_outside
+import keeping
 import node_events
 import smb3
 from holder import DURABLE, PERSISTENT, Holder, Lost
@@ -22,7 +24,7 @@ CONF = f"[{STREAMS}]\npath = /clusterfs/share3\nread only = no\nvfs objects = st
 ANSWER_S = 30 * PATIENCE
 ASLEEP_S = 5        # a process that watches another one asks twice a second whether that exists
 DELETE_ON_CLOSE, EXCLUSIVE_WAITING, NAME_NOT_FOUND = 0x1000, 0x2, 0xC0000034
-READ_AND_HANDLE, MSG_DBWRAP_MODIFIED = 3, 4003
+READ, READ_AND_HANDLE, MSG_DBWRAP_MODIFIED = 1, 3, 4003
 OPEN_TDB = "import sys, tdb; db = tdb.Tdb(sys.argv[1], 0, 0x1CC1)"      # with the flags of a volatile database
 # Of a record of locking.tdb (lib/samba_record.c): its owner, the number of its waiters, and the first of them
 WAITERS = struct.Struct("=8xI12xI24s8s")
@@ -279,7 +281,49 @@ def reclaim_waits_for_smbd(c: Answers) -> bool:
     return is_refused
 
 
+def lease_is_stale(c: Answers) -> bool:
+    """Two readers lose their node. One of the files is written before they are back."""
+    def is_broken(name: str) -> bool:
+        assert writers[name].write(b"new") == OK
+        return bool(select.select([readers[name].smb.socket], [], [], ASLEEP_S)[0])
+
+    writers, readers = {name: Connection(c, 1) for name in ("quiet", "written")}, {}
+    for name, writer in writers.items():
+        assert writer.open(name) == OK
+        readers[name] = open_persistent(c, name, 300)
+    lose_node(c, readers["quiet"].smb)
+    assert writers["written"].write(b"old") == OK
+    for reader in readers.values():
+        reader.disconnect()
+        assert reclaims(reader)
+    assert is_broken("quiet")
+    is_stale = bool(readers["written"].smb.granted(b"RqLs")[16] & READ) and not is_broken("written")
+    readers["written"].close()
+    readers["written"] = open_persistent(c, "written", 300)
+    assert is_broken("written"), "the lease of a new open is broken"
+    return is_stale
+
+
 # ---- smbd and smbstatus ----
+
+def new_watch_misses_change(c: Answers) -> bool:
+    """A round in which node 1 happens to report its watches just before the change proves nothing."""
+    def is_reported(directory: str, k: int, name: str, seconds: float) -> bool:
+        assert writers[k].open(f"{directory}\\{name}") == writers[k].close() == OK
+        return bool(select.select([watcher.smb.socket], [], [], seconds)[0])
+
+    writers = {k: Connection(c, k) for k in (1, 2)}
+    watcher = keeping.Holder(c, c.address(1), has_file=False)
+    watcher.watch("near")
+    assert is_reported("near", 1, "early", ANSWER_S), "a change on the same node is reported"
+    for directory in map("far{}".format, range(5)):
+        watcher = keeping.Holder(c, c.address(1), has_file=False)
+        watcher.watch(directory)
+        if not is_reported(directory, 2, "early", ASLEEP_S):
+            assert is_reported(directory, 2, "late", ANSWER_S), "a later change is reported"
+            return True
+    return False
+
 
 def move_panics(c: Answers) -> bool:
     """An open waits for a record of leases.tdb when its address moves away."""
@@ -323,6 +367,7 @@ TRIALS: dict[str, Callable[[Answers], bool]] = {
     "save": lambda c: save_is_deleted(c, kill_smbd) & save_is_deleted(c, lose_node),
     "waiter": lambda c: waiter_sleeps(c, kill_smbd) & waiter_sleeps(c, lose_node),
     "panic": move_panics,
+    "notify": new_watch_misses_change,
     "reclaim": reclaim_is_refused,
     "durable-lock": shared_lock_is_lost,
     "stream": stream_is_not_durable,
@@ -331,4 +376,5 @@ PERSISTENT_TRIALS: dict[str, Callable[[Answers], bool]] = {
     "persistent-lock": rival_takes_lock,
     "second-failure": handle_expires_early,
     "unnoticed-break": reclaim_waits_for_smbd,
+    "stale-lease": lease_is_stale,
 }
