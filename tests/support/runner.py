@@ -4,7 +4,8 @@
   sudo tests/run              setup, failovers with SMB clients, and locks between nodes, on real clusters
   sudo tests/run --full       also unit tests, linters and most quick tests, as CI does; --rest runs only these
   sudo tests/run --all        also long faults, upgrades, packages and virtual machines. It runs only the tests without
-                              a result that still holds, and so continues an interrupted run.
+                              a result that still holds, and so continues an interrupted run. Tests that go to Debian
+                              unstable are not among them: they run only by name.
   tests/run --verdict         builds, but runs no test: prints the verdict of --all
   sudo tests/run --soak TIME  new seeds, fuzzing, chaos and the admin's walk, for about that long: 90s, 45m or 8h.
                               Beside them chaos/ageing takes all of that time; it needs 30m for a verdict.
@@ -85,7 +86,7 @@ def parse(args):
     ask = p.parse_intermixed_args(args)
     ask.tier = "all" if ask.verdict else ask.tier
     ask.resumes = ask.tier == "all"
-    ask.tier = "soak" if ask.soak else ask.tier or ("all" if ask.names else "short")
+    ask.tier = "soak" if ask.soak else ask.tier or ("named" if ask.names else "short")
     if ask.times != 1 and (ask.resumes or ask.soak):
         p.error("--times does not go with --all or --soak")
     ask.jobs = ask.jobs if ask.jobs > 0 else SOAK_JOBS if ask.soak else timetable.most_jobs()
@@ -109,7 +110,8 @@ def chosen(ask):
 
 
 def print_list(jobs):
-    marks, tests = {"short": "", "full": "  (--full)", "all": "  (--all)", "soak": "  (--soak)"}, selection.find()
+    marks = {"short": "", "full": "  (--full)", "all": "  (--all)", "named": "  (by name)", "soak": "  (--soak)"}
+    tests = selection.find()
     print(*sorted({test.title + marks[test.tier] for test in tests}), sep="\n", end="\n\n")
     for tier in "short", "full", "all":
         some = [test for test in tests if test.tier in selection.TIERS[tier]]

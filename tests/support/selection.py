@@ -22,7 +22,9 @@ NOT_IN_CI = """agent/cib-failover agent/other-nodes agent/smbd-conf agent/smbd-u
     cluster/wait-for-all cluster/waits ctdb/addresses ctdb/standby ctdb/standby-two ctdb/subcommands ctdb/traverse
     samba/desktops samba/multichannel samba/questions samba/rolling-restart samba/top""".split()
 TIERS = {"short": {"short"}, "rest": {"full"}, "full": {"short", "full"}, "all": {"short", "full", "all"},
-         "soak": {"soak"}}
+         "named": {"short", "full", "all", "named"}, "soak": {"soak"}}
+# Tests that go to Debian unstable run only when they are named, because its faults must not hold a release up
+ON_UNSTABLE = "/unstable", "[unstable]"     # how their names end
 ALONE = "unit", "samba/kill", "samba/4-25-linux", "vm"      # scripts that need all processors, or measure
 SECONDS = 300
 
@@ -47,6 +49,8 @@ class Test:
     @property
     def tier(self) -> str:
         """The first one that has it"""
+        if self.name.endswith(ON_UNSTABLE):
+            return "named"
         quick = "short" if self.title in SHORT else "all" if self.title in NOT_IN_CI else "full"
         return {"long": "all", "soak": "soak"}.get(self.kind, quick)
 

@@ -67,6 +67,18 @@ def test_tiers_and_outcomes(tree):
     assert code == 1 and "it broke\n" in output and output.endswith("some/bad: exit code 3\n0 passed, 2 failed\n")
 
 
+def test_unstable_runs_only_by_name(tree):
+    tree.script("some/long-unstable", "false")
+    tree.put("tests/some/test_it.py", """import pytest
+@pytest.mark.parametrize("release", ["trixie", "unstable"])
+def test_on(release): assert release != "unstable"
+""")
+    assert tree.run("some")[1].endswith("\n1 passed, 2 failed\n")
+    for option in "--all", "--verdict":
+        code, output, _ = tree.run(option)
+        assert code == 0 and output.endswith("1 passed, 0 failed\n")
+
+
 def test_paths(tree, monkeypatch):
     for path in "system/some/test-one", "system/some/long-two", "other/run":
         tree.script(path)
