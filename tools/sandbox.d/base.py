@@ -136,8 +136,12 @@ def enter(node, argv, only=None):
 
 def environment() -> dict[str, str]:
     """For a command in a node: this shell's, but for what is private to its user here. Samba's IPC$ is $TMPDIR, and
-    a guest may not enter that."""
-    return {**{k: v for k, v in os.environ.items() if k != "TMPDIR"}, "PATH": PATH, "HOME": "/var/cache/sandbox-home"}
+    a guest may not enter that.
+
+    A node has no system bus. Pacemaker 3.0.3's tools use the connection that they did not get (systemd_init() in
+    lib/services/systemd.c), and by default libdbus aborts them for that."""
+    return {**{k: v for k, v in os.environ.items() if k != "TMPDIR"}, "PATH": PATH, "HOME": "/var/cache/sandbox-home",
+            "DBUS_FATAL_WARNINGS": "0"}
 
 
 def run_in(node, *argv, timeout=30, check=False, text=None):

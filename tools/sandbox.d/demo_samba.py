@@ -129,7 +129,7 @@ def move_resource(copier: Client, idle: Client) -> dict[str, float | None]:
 
 def put_on_standby(copier: Client, idle: Client) -> dict[str, float | None]:
     return move(copier, idle, "crm node standby",
-                lambda node, other: type_in(other, "crm", "node", "standby", node), "node", "online")
+                lambda node, other: type_in(node, "crm", "node", "standby", node), "node", "online")
 
 
 def copy_and_move(conf: str) -> None:

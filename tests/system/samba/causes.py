@@ -11,7 +11,8 @@ from harness import say  # noqa: E402
 import sick  # noqa: E402
 from moves import ADDRESS, RESOURCE, watch  # noqa: E402
 
-# The command that is typed on another node, and what ends its effect; none: power off
+# The command that is typed on the node, and what ends its effect; none: power off. From another node, crmsh 5.1 would
+# need an sshd on this one (validate_and_get_reachable_nodes() in its utils.py).
 CAUSES = {"power": (), "move": (f"crm resource move {RESOURCE} {{other}}", f"crm resource clear {RESOURCE}"),
           "standby": ("crm node standby {node}", "crm node online {node}")}
 # smbd is killed; with the second, its next start hangs
@@ -22,7 +23,7 @@ WAIT = "crm_resource --wait --timeout 90s"
 def one(c: Samba, cause: str, copier: Client, idle: Client, seconds: float) -> dict[str, float | None]:
     """What moves.watch() says of that cause; returns when all nodes serve again."""
     node = base.find(base.request("status"), smbd.where(ADDRESS))
-    name, asked = node["name"], 1 + (node["number"] == 1)
+    name, asked = node["name"], node["number"]
 
     def act(_node: str, other: str) -> None:
         if cause == "power":
