@@ -54,6 +54,14 @@ static void place_set(json *value, char *place)
 	free(place);
 }
 
+/* json-c 0.19 frees the user data of the outermost object twice (its issue 934) */
+static void placed_put(json *value)
+{
+	if (json_object_is_type(value, json_type_object))
+		json_object_set_userdata(value, NULL, NULL);
+	json_object_put(value);
+}
+
 static json *noted(const char *function, json *object, const char *path)
 {
 	const char *place = json_object_get_userdata(object);
@@ -112,7 +120,7 @@ static void health_print(json *facts, bool is_text)
 		health_text(report, stdout);
 	else
 		(void)json_print(stdout, json_object_get(report), JSON_ON_A_LINE);
-	json_object_put(report);
+	placed_put(report);
 }
 
 int main(int argc, char **argv)
@@ -132,7 +140,7 @@ int main(int argc, char **argv)
 			health_warnings_add(field(facts, "status"));
 		else
 			health_print(facts, strcmp(argv[1], "text") == 0);
-		json_object_put(facts);
+		placed_put(facts);
 	}
 	free(line);
 	return fclose(reads) == 0 ? 0 : 1;
