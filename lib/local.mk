@@ -51,7 +51,8 @@ pkgconfig_DATA = lib/libcotdb.pc
 lib_LTLIBRARIES += lib/libcotdb.so.la
 lib_libcotdb_so_la_SOURCES = lib/release_0_1.c
 lib_libcotdb_so_la_LIBADD = libcotdb.la
-lib_libcotdb_so_la_LDFLAGS = -avoid-version -shrext .0
+# It calls nothing in libc, but the checks of distributions expect each library to name that
+lib_libcotdb_so_la_LDFLAGS = -avoid-version -shrext .0 -Wl,--no-as-needed
 
 # For the tools and the agents: how they ask the daemon for its status, and what they know of a running smbd
 noinst_LIBRARIES += libstatus.a libsmbd.a
