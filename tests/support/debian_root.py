@@ -130,7 +130,7 @@ def mirror():
     rows = subprocess.run(["apt-get", "indextargets", "--format", "$(RELEASE) $(COMPONENT) $(REPO_URI)",
                            "Identifier: Packages"], stdout=-1, text=True).stdout.splitlines()
     for release, component, uri in map(str.split, rows):
-        if release in (host_release(), "stable", "oldstable") and component == "main":
+        if release in (host_release(), "stable", "oldstable", UNSTABLE) and component == "main":
             return uri
     raise NoRoot("this machine's apt configuration names no mirror of Debian (apt-get indextargets)")
 

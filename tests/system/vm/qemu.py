@@ -22,7 +22,7 @@ from typing import IO, Callable, Mapping, Sequence
 HERE = os.path.dirname(os.path.realpath(__file__))
 sys.path.append(HERE + "/../../support")
 
-from debian_root import CACHE, ENV, host_release, mirror                        # noqa: E402
+from debian_root import CACHE, ENV, RELEASES, host_release, mirror              # noqa: E402
 
 MEMORY_MB = 1024    # corosync locks 260 MB, and QEMU translates a program anew after its pages were evicted
 MODULES = "virtio_pci", "virtio_net", "virtio_blk", "9pnet_virtio", "9p", "overlay", "crc32c_generic", "ext4"
@@ -117,8 +117,10 @@ def boot_files_make(root: str) -> None:
 
 
 def kernel(metapackage: str = "linux-image-amd64", release: str = "") -> str:
-    """The directory of the kernel that this package depends on, by default in the host's release. Its modules are in
-    usr/lib/modules."""
+    """The directory of the kernel that this package depends on, by default in the host's release. Debian unstable
+    packages its kernel differently, and gets that of the latest release. The modules are in usr/lib/modules."""
+    if not release and host_release() not in RELEASES:
+        release = RELEASES[-1]
     if platform.machine() != "x86_64":
         raise CannotStart("the machines run the host's programs, and this is no x86-64")
     with tempfile.TemporaryDirectory() as tmp, open(HERE + "/guest/initrd") as script:
