@@ -23,10 +23,10 @@ static bool leaves_it_to_agent(const struct cib_primitive *p)
 	       (v.text == NULL || v.text[0] == '\0');
 }
 
-static bool fails_without_link(const struct cib_primitive *p, bool is_live)
+static bool may_fail_without_link(const struct cib_primitive *p, bool is_live)
 {
 	if (leaves_it_to_agent(p))
-		return is_live && address_agent_link_check() == LINK_CHECK_ON;
+		return is_live && address_agent_link_check() >= LINK_CHECK_ON;
 	return cib_is_true(cib_param(p, ADDRESS_LINK_CHECK).text, false);
 }
 
@@ -39,13 +39,12 @@ static void retry_check(const struct cib *cib, const struct cib_primitive *p, bo
 	if (v.open_set != NULL || cib_time_ms(v.text, 0) > 0)
 		return;
 	cib_findings_add(f, CIB_RULE_ADDRESS_RETRY, 0, "%s", p->id);
-	cib_findings_cure(
-	    f,
-	    "crm resource meta %1$s set failure-timeout " LAYOUT_FAILURE_TIMEOUT
-	    "; with pcs: pcs resource meta %1$s failure-timeout=" LAYOUT_FAILURE_TIMEOUT,
-	    cib_word(p->id).text);
+	cib_findings_cure(f,
+			  "crm resource meta %1$s set failure-timeout %2$s; with pcs: "
+			  "pcs resource meta %1$s failure-timeout=%2$s",
+			  cib_word(p->id).text, layout_address_failure_timeout(cib, p));
 	/* Other failures of an address are rare, and an upgrade of cotdb alone should not turn health to a warning */
-	if (f->n > before && !fails_without_link(p, is_live))
+	if (f->n > before && !may_fail_without_link(p, is_live))
 		f->list[before].severity = CIB_INFO;
 }
 
@@ -82,7 +81,8 @@ void check_address_failures(const struct cib *cib, bool is_live, struct cib_find
 		if (!is_service[i] || p->id == NULL)
 			continue;
 		retry_check(cib, p, is_live, f);
-		if (leaves_it_to_agent(p) && fails_without_link(p, is_live) && n_failing++ == 0)
+		if (is_live && leaves_it_to_agent(p) &&
+		    address_agent_link_check() == LINK_CHECK_ON && n_failing++ == 0)
 			first = p;
 	}
 	if (first != NULL)

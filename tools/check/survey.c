@@ -59,6 +59,7 @@ static void own_findings_print(const struct cib *cib, struct cib_corosync *coros
 {
 	(void)check_configuration(cib, corosync, CHECK_SCHEMA, is_live, f);
 	if (is_live) {
+		check_address_failures(cib, true, f);
 		check_space(cib, corosync->own_nodeid, f);
 		line_print("findings", check_findings_json(f, corosync));
 		check_smbd(cib, false, CHECK_SAMBA_MS, corosync->own_nodeid, f);

@@ -20,9 +20,10 @@ static enum link_check link_check_ask(void)
 		? NULL
 		: xmlReadMemory(r.output, (int)r.len_bytes, NULL, "UTF-8",
 				XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
-	enum link_check found = LINK_CHECK_ABSENT;
+	const xmlNode *parameters = child_of(xmlDocGetRootElement(doc), "parameters");
+	enum link_check found = parameters != NULL ? LINK_CHECK_ABSENT : LINK_CHECK_UNKNOWN;
 
-	FOR_EACH_CHILD (p, child_of(xmlDocGetRootElement(doc), "parameters"), "parameter") {
+	FOR_EACH_CHILD (p, parameters, "parameter") {
 		const char *name = attr_of(p, "name");
 		const xmlNode *content = child_of(p, "content");
 

@@ -11,9 +11,10 @@
 #define ADDRESS_LINK_CHECK "check_link_status"
 
 enum link_check {
-	LINK_CHECK_ABSENT, /* the agent lacks the parameter, or is not installed */
+	LINK_CHECK_ABSENT, /* the agent lacks the parameter */
 	LINK_CHECK_OFF,	   /* by default, as on RHEL before 10.1 */
 	LINK_CHECK_ON,
+	LINK_CHECK_UNKNOWN, /* it is not installed, or does not answer; any agent runs with the parameter set */
 };
 
 /* Runs the agent's meta-data action, once in a process */

@@ -6,6 +6,7 @@
 #include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
+#include "daemon/cib/cib.h"
 #include "tools/common/address_agent.h"
 #include "tools/common/text_list.h"
 
@@ -72,8 +73,21 @@ static void primitive_add(struct layout_plan *plan, const struct layout_spec *sp
 	(void)layout_monitor(o, LAYOUT_MONITOR_S, LAYOUT_MONITOR_TIMEOUT_S);
 	layout_set(&o->meta, "resource-stickiness",
 		   spec->stickiness != NULL ? spec->stickiness : LAYOUT_STICKINESS);
-	layout_set(&o->meta, "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
+	layout_set(&o->meta, "failure-timeout",
+		   spec->is_active_passive && a != spec->addresses ? LAYOUT_LATER_FAILURE_TIMEOUT
+								   : LAYOUT_FAILURE_TIMEOUT);
 	layout_mark(o, spec);
+}
+
+const char *layout_address_failure_timeout(const struct cib *cib,
+					   const struct cib_primitive *address)
+{
+	for (const struct cib_primitive *p = cib->primitives;
+	     p < address && address->group_id != NULL; p++)
+		if (p->group_id != NULL && strcmp(p->group_id, address->group_id) == 0 &&
+		    cib_address_param(p) != NULL)
+			return LAYOUT_LATER_FAILURE_TIMEOUT;
+	return LAYOUT_FAILURE_TIMEOUT;
 }
 
 const char *layout_address_stem(const char *id)

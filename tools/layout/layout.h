@@ -61,7 +61,10 @@
 #define LAYOUT_MOUNT_MONITOR_S	 20
 #define LAYOUT_MOUNT_TIMEOUT_S	 600
 #define LAYOUT_FAILURE_TIMEOUT	 "30s"
-#define LAYOUT_STICKINESS	 "200"
+/* Of an address that comes after another one in a group. If it fails on all nodes, each expiry moves the whole group,
+ * with the clients of the addresses that work. */
+#define LAYOUT_LATER_FAILURE_TIMEOUT "1h"
+#define LAYOUT_STICKINESS	     "200"
 /* One of these numbers as a string */
 #define LAYOUT_TEXT(number) LAYOUT_QUOTE(number)
 #define LAYOUT_QUOTE(word)  #word
@@ -227,6 +230,10 @@ void layout_bans(struct layout_plan *plan, const struct layout_spec *spec);
  */
 void layout_addresses_long(struct layout_plan *plan, const struct layout_spec *spec,
 			   const char *smbd, const char *smbd_primitive);
+
+/* The failure-timeout that an existing address should have, as a static text */
+const char *layout_address_failure_timeout(const struct cib *cib,
+					   const struct cib_primitive *address);
 
 /* Returns the number of each address's subnet, counted from 0; the caller's to free() */
 size_t *layout_subnets(const struct layout_address *addresses, size_t n);

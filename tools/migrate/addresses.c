@@ -27,11 +27,12 @@ static void nic_add(struct migrate_writer *w, const struct migrate_address *a,
 static void addresses_write(struct migrate_writer *w)
 {
 	const struct migrate_config *c = w->c;
+	const enum link_check check = address_agent_link_check();
 	struct layout_address *list = calloc(c->addresses, sizeof(*list));
 	struct layout_spec spec = { .addresses = list,
 				    .n_addresses = c->addresses,
 				    .has_link_check =
-					address_agent_link_check() != LINK_CHECK_ABSENT };
+					check == LINK_CHECK_ON || check == LINK_CHECK_OFF };
 	struct layout_plan plan = { .n = 0 };
 
 	if (list == NULL)
@@ -39,6 +40,11 @@ static void addresses_write(struct migrate_writer *w)
 	for (size_t i = 0; i < c->addresses; i++)
 		list[i] =
 		    (struct layout_address){ .ip = c->address[i].ip, .prefix = c->address[i].bits };
+	if (check == LINK_CHECK_UNKNOWN)
+		migrate_comment(
+		    w, "IPaddr2 could not be asked on this machine. With resource-agents 4.17 or "
+		       "later, add " ADDRESS_LINK_CHECK
+		       "=false to each address: configure.md, \"A switch that restarts\".");
 	layout_addresses(&plan, &spec);
 	for (size_t i = 0, k = 0; i < plan.n; i++)
 		if (plan.object[i]->kind == LAYOUT_PRIMITIVE)

@@ -285,11 +285,12 @@ static void failure_timeouts_write(struct script *s, bool is_back)
 			continue;
 		fputs("on \"$cib\" set_on", s->out);
 		word(s, p->id);
-		/* By the way back, the admin may have deleted the address */
-		fputs(is_back ? " --meta --delete-parameter failure-timeout || true\n"
-			      : " --meta --set-parameter failure-timeout "
-				"--parameter-value " LAYOUT_FAILURE_TIMEOUT "\n",
-		      s->out);
+		if (is_back) /* the admin may have deleted the address by then */
+			fputs(" --meta --delete-parameter failure-timeout || true\n", s->out);
+		else
+			fprintf(s->out,
+				" --meta --set-parameter failure-timeout --parameter-value %s\n",
+				layout_address_failure_timeout(old->cib, p));
 	}
 }
 

@@ -97,12 +97,11 @@ static void failure_timeouts_add(struct setup *s)
 		if (!s->owned.is_own[i] || !cib_is_address(p) || v.text != NULL ||
 		    v.open_set != NULL)
 			continue;
-		edit_meta(edit_find(s->after, p->id), "failure-timeout", LAYOUT_FAILURE_TIMEOUT);
+		edit_meta(edit_find(s->after, p->id), "failure-timeout",
+			  layout_address_failure_timeout(s->cib, p));
 		texts_add(&ids, "%s", p->id);
 	}
-	plan_add_list(
-	    s, "Pacemaker: set the meta attribute failure-timeout=" LAYOUT_FAILURE_TIMEOUT " on",
-	    &ids);
+	plan_add_list(s, "Pacemaker: set the meta attribute failure-timeout on", &ids);
 	texts_free(&ids);
 }
 

@@ -14,7 +14,7 @@ FILE_COMMANDS = {
     "pcs property set", "pcs resource clone", "pcs resource defaults", "pcs resource delete", "pcs resource group",
     "pcs resource manage", "pcs resource meta", "pcs resource op", "pcs resource update"}
 FILE_RULES = {
-    "address-waits",
+    "address-retry", "address-waits",
     "clone-max-open", "clone-max-smbd", "fencing-disabled", "filesystem-monitor", "monitor-on-fail", "no-link-rule",
     "no-monitor", "no-quorum-dlm", "no-quorum-ignore", "no-stickiness", "not-cloned", "not-interleaved", "not-ordered",
     "not-placed", "old-resource", "remote-allowed", "start-retry", "start-timeout", "stop-on-fail", "stop-timeout",

@@ -278,9 +278,9 @@ class Faults:
         self.all_up()
         self.all_online()
         self.all_have_room()
-        if base.load_conf()["samba"]:       # the addresses have no failure-timeout
+        if base.load_conf()["samba"]:
             with contextlib.suppress(NotNow):
-                self.on_one("for r in p_fs p_ip1 p_ip2; do timeout 3 crm_resource --cleanup -r $r; done")
+                self.on_one("timeout 3 crm_resource --cleanup -r p_fs")
         if self.conf:       # corosync may have read the old list on a node that was starting
             try:
                 self.write_nodelist()

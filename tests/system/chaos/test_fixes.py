@@ -139,6 +139,7 @@ def _(r):
 def _(r):
     agent = "/usr/lib/ocf/resource.d/heartbeat/IPaddr2"
     broken = f"sed '1a test $1 = start && exit 1' {agent} >/tmp/agent && chmod +x /tmp/agent"
+    r.c.set_meta("p_ip1", "failure-timeout", "24h")     # or the address would come back without the fix
     r.c.change(*(f"crm_resource --ban -r p_ip1 -N {r.c.name(k)}" for k in (1, 2)), wait=True)
     r.named(1, "address-down", detail=smbd.ADDRESSES[0])
     for k in 1, 2:

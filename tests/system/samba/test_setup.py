@@ -214,6 +214,9 @@ def test_active_and_passive(cluster):
     expect_serves(c, *smbd.ADDRESSES)
     active = int(c.alias(smbd.where(smbd.ADDRESSES[0]))[4:])
     assert not c.sh(3 - active, LISTENERS)
+    # The later address is retried seldom, because each attempt would move the whole group
+    assert [c.sh(1, f"crm_resource -r {one} --meta -g failure-timeout") for one in ("p_ip1", "p_ip2")] == \
+        ["30s\n", "1h\n"]
     expect_verified(c)
     assert answer(c, 1, "cotdb verify -A /run/login --failover --yes", 9)["failover"] is None
     c.sh(1, f"crm_standby -N {c.name(active)} -v on")

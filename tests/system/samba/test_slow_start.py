@@ -33,5 +33,5 @@ def test_a_name_lookup_stalls(cluster):
     findings = json.loads(c.run(2, "cotdb check --json").stdout)["findings"]
     assert is_half_started(c, 2)
     assert [problem for problem in report["problems"] if problem["name"].startswith("config-")] == []
-    assert {finding["rule"] for finding in findings} <= {"failover-blocked"}, "that is true until smbd has started"
+    assert findings == []
     assert [node["winbindd"] for node in report["nodes"]] == ["unused", "unused"]

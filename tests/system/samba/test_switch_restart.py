@@ -83,7 +83,7 @@ def test_switch_restart(cluster):
 
     watches = [Watch(c, k) for k in NODES]
     c.sh(1, findings(c, "address-retry")[0]["cure"].partition("; with pcs")[0])
-    assert answer(c, 1, SETUP + " --yes")["plan"] == ["Pacemaker: set the meta attribute failure-timeout=30s on p_ip3"]
+    assert answer(c, 1, SETUP + " --yes")["plan"] == ["Pacemaker: set the meta attribute failure-timeout on p_ip3"]
     c.settle()
     assert changes(watches, ADDRESSES) == [] and findings(c, "address-retry") == []
     assert not answer(c, 1, SETUP + " --yes")["changed"]
