@@ -55,7 +55,8 @@ static void link_check_report(const struct cib_primitive *first, size_t n, struc
 		cib_findings_add(f, CIB_RULE_ADDRESS_LINK_CHECK, 0, "%s", first->id);
 	else
 		cib_findings_add(f, CIB_RULE_ADDRESS_LINK_CHECK, 0,
-				 "%s, and %zu more that check names after it", first->id, n - 1);
+				 "%s and %zu more; fix this one, then check again", first->id,
+				 n - 1);
 	cib_findings_cure(
 	    f,
 	    "at a quiet time, because this restarts the address and resets its clients: "

@@ -6,7 +6,7 @@
  *
  * A filesystem that is mounted outside of Pacemaker is not a resource, and is not reported as missing.
  * Addresses may serve something else, so one that is bound to nothing is only mentioned, unless none
- * is where smbd is.
+ * is where smbd is, or cotdb has made it.
  */
 #include "config.h"
 #include "cib_check.h"
@@ -18,6 +18,7 @@
 #include "fix_layout.h"
 #include "daemon/cib/cib_graph.h"
 #include "daemon/common/reclock_spec.h"
+#include "tools/layout/layout.h"
 
 enum role {
 	ROLE_OTHER,
@@ -298,7 +299,8 @@ static void check_addresses(struct service *s)
 			size_t before = s->c->f->n;
 
 			colocation_report(s, p, first_of(s, ROLE_SMBD));
-			if (is_any_served && s->c->f->n > before)
+			if (is_any_served && s->c->f->n > before &&
+			    !cib_is_true(cib_meta(s->c->cib, p, LAYOUT_MARK).text, false))
 				s->c->f->list[before].severity = CIB_INFO;
 		}
 	}

@@ -26,6 +26,7 @@
 #define DEFAULT_LOOP_S 1U
 #define MAX_S	       1000000U
 #define WITH_ARGUMENT  "Cwdnp12345tIFSsr"
+#define TURNED_OFF     " turned off, or a comment after its value"
 #define SPACES	       " \t\r\n\v\f"
 
 enum variable { DEVICE, WATCHDOG_DEV, WATCHDOG, WATCHDOG_TIMEOUT, PACEMAKER, OPTS, VARIABLES };
@@ -101,7 +102,7 @@ static const char *watchdog_disabler(const char *const *value, const struct sbd_
 	if (o->count['Z'] > 0)
 		return "-Z in SBD_OPTS";
 	return switch_off(o->count['W'], "-W -W in SBD_OPTS", value[WATCHDOG],
-			  "SBD_WATCHDOG turned off");
+			  "SBD_WATCHDOG" TURNED_OFF);
 }
 
 static void settings_derive(const char *const *value, const struct sbd_options *o,
@@ -124,10 +125,10 @@ static void settings_derive(const char *const *value, const struct sbd_options *
 	c->disables_watchdog = watchdog_disabler(value, o);
 	/* -P is about Pacemaker and the quorum, and -c about corosync. The variable is the default of both. */
 	c->ignores_cluster = switch_off(o->count['P'], "-P -P in SBD_OPTS", value[PACEMAKER],
-					"SBD_PACEMAKER turned off");
+					"SBD_PACEMAKER" TURNED_OFF);
 	if (c->ignores_cluster == NULL)
 		c->ignores_cluster = switch_off(o->count['c'], "-c -c in SBD_OPTS",
-						value[PACEMAKER], "SBD_PACEMAKER turned off");
+						value[PACEMAKER], "SBD_PACEMAKER" TURNED_OFF);
 }
 
 void sbd_conf_parse(const char *text, size_t len, struct sbd_conf *c)

@@ -187,7 +187,8 @@ static bool settings_check(const struct sbd_conf *sbd, enum watchdog_use use, ui
 		return false;
 	if (sbd->watchdog_s == 0)
 		cib_findings_add(f, CIB_RULE_WATCHDOG_UNCHECKED, nodeid,
-				 "%s: the watchdog's timeout is not a time of 1 s or more",
+				 "%s: the watchdog's timeout is not a time of 1 s or more; a "
+				 "comment after a value counts as part of it",
 				 sbd->path);
 	return sbd->watchdog_s > 0;
 }

@@ -44,6 +44,7 @@ def switch_restart(c, victims):
         c.sh(k, "ip link set lan-cable down")
     c.wait("the addresses that check the link fail", lambda: failed(c) >= set(victims), 30, 0.5)
     c.settle()
+    assert f"has {ADDRESSES[NEW[0]]}, but no link" in c.output(1, "cotdb health", (2,))
     for k in NODES:
         c.sh(k, "ip link set lan-cable up")
 
@@ -68,6 +69,9 @@ def test_switch_restart(cluster):
     answer(c, 1, SETUP + " --yes")
     c.sh(2, "cotdb addresses add 10.88.0.214", 200)
     assert findings(c, "address-retry") == findings(c, "address-link-check") == []
+    # As when the example is loaded again, for its new settings
+    untied = c.sh(1, "cibadmin --query | sed '/<resource_ref id=.p_ip4./d' >/tmp/cib && cotdb check --cib /tmp/cib")
+    assert [line.split(":")[0] for line in untied.splitlines() if "p_ip4 must run with" in line] == ["warning"]
     migrated = c.sh(1, "set -e; mkdir /tmp/old; cd /tmp/old; cp /etc/ctdb/nodes .; : >ctdb.conf; "
                        "echo 10.88.0.220/24 lan >public_addresses; cotdb migrate --config=/tmp/old")
     address = migrated[migrated.index("primitive p_ip1"):].partition(" op ")[0]
@@ -95,7 +99,7 @@ def test_switch_restart(cluster):
                lambda: not failed(c) and all(where(c, ADDRESSES[one]) for one in OLD), 60, 1)
     assert changes(watches, NEW) == [] and changes(watches, OLD) != []
 
-    for one, text in ("p_ip2", "p_ip2, and 1 more that check names after it"), ("p_ip3", "p_ip3"):
+    for one, text in ("p_ip2", "p_ip2 and 1 more; fix this one, then check again"), ("p_ip3", "p_ip3"):
         assert named(c, "address-link-check") == [(text, "info")]
         forget(watches)
         warning, _, commands = findings(c, "address-link-check")[0]["cure"].partition(": ")

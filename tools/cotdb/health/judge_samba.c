@@ -128,6 +128,16 @@ static void address_judge(struct judge *j, json *address, bool is_smbd_nowhere)
 			    (struct instance){ .node = field_text(node, "name", NULL),
 					       .word = interface,
 					       .detail = interface });
+		/* The address stays there if no other node has a link. A node that is banned names no interface. */
+		if (interface[0] != '\0' && field(address, "node") != NULL &&
+		    field_is(node, "name", field_text(address, "node.name", "")))
+			problem_addf(j, PROBLEM_ADDRESS_DOWN,
+				     (struct instance){
+					 .node = field_text(node, "name", NULL),
+					 .word = interface,
+					 .advice = problem_table[PROBLEM_INTERFACE_DOWN].advice,
+					 .command = problem_table[PROBLEM_INTERFACE_DOWN].command },
+				     "has %s, but no link", text);
 	}
 	FOR_EACH_NODE (n, j) {
 		one.node = n->name;
