@@ -28,10 +28,11 @@ class Clients:
     """Two machines. Each holds a lock through the first address, and tries to get the other's through the second."""
 
     def __init__(self, c, machines=()):
-        """Without machines, it boots them in the sandbox"""
+        """Without machines, it boots them in the sandbox. Linux 6.12.117 has room for an owner of 20 bytes in the
+        refusal of a lock (decode_lock_denied_maxsz in fs/nfs/nfs4xdr.c), but ganesha_unknown_owner has 21."""
         self.c = c
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            self.machines = list(pool.map(self.mount, machines or pool.map(linux.boot, [linux.kernel()] * 2)))
+            self.machines = list(pool.map(self.mount, machines or pool.map(linux.boot, [linux.kernel("6.1")] * 2)))
         one, other = self.machines
         self.busy, self.idle = Program(c, one, "busy", "/mnt/1/busy"), Program(c, other, "idle", "/mnt/1/idle")
         self.rivals = Program(c, other, "rival", "/mnt/2/busy"), Program(c, one, "rival", "/mnt/2/idle")
