@@ -2,31 +2,34 @@
 # The agents; that of the daemon has the daemon's options as its parameters (one list: daemon/common/options.def)
 agent_SCRIPTS = agent/cotdbd agent/events agent/nfs agent/smbd agent/witness
 CLEANFILES += agent/cotdbd agent/events agent/nfs agent/smbd agent/witness
-# what they have in common
-agent_common = -e '/^@common@$$/{' -e 'r $(srcdir)/agent/common.sh' -e d -e '}'
+# A line @PART@ stands for the file agent/PART.sh
+agent_part_files = agent/common.sh agent/deadline.sh agent/smbd_conf.sh agent/smbd_restart.sh
+agent_parts = -e '/^@common@$$/r $(srcdir)/agent/common.sh' -e '/^@deadline@$$/r $(srcdir)/agent/deadline.sh' \
+	-e '/^@smbd_conf@$$/r $(srcdir)/agent/smbd_conf.sh' -e '/^@smbd_restart@$$/r $(srcdir)/agent/smbd_restart.sh' \
+	-e '/^@[a-z_]*@$$/d'
 
-agent/cotdbd: agent/cotdbd.in agent/common.sh agent/parameters.awk daemon/common/options.def Makefile
+agent/cotdbd: agent/cotdbd.in $(agent_part_files) agent/parameters.awk daemon/common/options.def Makefile
 	$(AM_V_GEN)$(MKDIR_P) agent && \
 	options=$$($(AWK) -v mode=names -f $(srcdir)/agent/parameters.awk $(srcdir)/daemon/common/options.def | tr '\n' ' ') && \
 	$(AWK) -v mode=xml -f $(srcdir)/agent/parameters.awk $(srcdir)/daemon/common/options.def > $@.xml && \
-	sed $(agent_common) -e '/^@parameters@$$/{' -e 'r $@.xml' -e d -e '}' \
+	sed -e '/^@parameters@$$/r $@.xml' $(agent_parts) \
 		-e 's|@sbindir[@]|$(sbindir)|g'\
 		-e 's|@version[@]|$(PACKAGE_VERSION)|g' -e "s|@options[@]|$${options% }|g" \
 		$(srcdir)/agent/cotdbd.in > $@.tmp && \
 	rm -f $@.xml && chmod 755 $@.tmp && mv -f $@.tmp $@
 
-agent_script = $(MKDIR_P) agent && sed $(agent_common) -e '/^@deadline@$$/{' -e 'r $(srcdir)/agent/deadline.sh' -e d -e '}' \
+agent_script = $(MKDIR_P) agent && sed $(agent_parts) \
 	-e 's|@sbindir[@]|$(sbindir)|g' -e 's|@libexecdir[@]|$(libexecdir)|g' -e 's|@runstatedir[@]|$(runstatedir)|g' \
 	-e 's|@version[@]|$(PACKAGE_VERSION)|g'
 agent_end = $(srcdir)/$@.in > $@.tmp && chmod 755 $@.tmp && mv -f $@.tmp $@
 
-agent/smbd: agent/smbd.in agent/common.sh Makefile
+agent/smbd: agent/smbd.in $(agent_part_files) Makefile
 	$(AM_V_GEN)$(agent_script) $(agent_end)
 
-agent/nfs: agent/nfs.in agent/common.sh agent/deadline.sh Makefile
+agent/nfs: agent/nfs.in $(agent_part_files) Makefile
 	$(AM_V_GEN)$(agent_script) $(agent_end)
 
-agent/events: agent/events.in agent/common.sh agent/deadline.sh tools/migrate/settings.def Makefile
+agent/events: agent/events.in $(agent_part_files) tools/migrate/settings.def Makefile
 	$(AM_V_GEN)names=$$(sed -n '/SCRIPTS, EVENTS, /!s/^SETTING(SCRIPT, "\([^"]*\)".*/\1/p' $(srcdir)/tools/migrate/settings.def) && \
 	$(agent_script) -e "s|@left_out[@]|$$(echo $$names)|" $(agent_end)
 
@@ -75,5 +78,5 @@ cotdb_nfs_keeper_LDADD = libcommon.a libcotdb-base.a $(CPG_LIBS)
 
 pkglibexec_SCRIPTS += cotdb-nfs-steps
 CLEANFILES += cotdb-nfs-steps
-cotdb-nfs-steps: agent/nfs_keeper/steps.in agent/deadline.sh Makefile
+cotdb-nfs-steps: agent/nfs_keeper/steps.in $(agent_part_files) Makefile
 	$(AM_V_GEN)$(agent_script) $(srcdir)/agent/nfs_keeper/steps.in > $@.tmp && chmod 755 $@.tmp && mv -f $@.tmp $@

@@ -60,6 +60,7 @@ Requires:       corosync >= 3.1.1
 Requires:       pacemaker >= 2.0
 Requires:       pacemaker-cli
 Requires:       resource-agents
+Requires:       /usr/bin/xmllint
 Recommends:     ctdb
 Recommends:     logrotate
 Recommends:     samba

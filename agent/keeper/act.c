@@ -234,15 +234,20 @@ static int ask_starting(const struct keeper_options *o, const struct keeper_file
 static int say_late(const struct keeper_options *o, const struct keeper_file *f,
 		    const struct keeper_answer *a)
 {
+	int code = keeper_table[KEEPER_NO_ANSWER].ocf;
 	char text[256];
 
-	if (keeper_engine_holdup(o->run_dir, LATE_MS, text, sizeof(text)) == KEEPER_HOLDUP_CLUSTER)
+	if (keeper_engine_holdup(o->run_dir, LATE_MS, text, sizeof(text)) ==
+	    KEEPER_HOLDUP_CLUSTER) {
 		(void)say(o, KEEPER_WAITS, text);
-	else if (keeper_is_silent(f, KEEPER_WINBINDD, LATE_MS))
+	} else if (keeper_is_silent(f, KEEPER_WINBINDD, LATE_MS)) {
 		(void)say(o, KEEPER_WINBINDD_SILENT, "");
-	else
+	} else {
 		(void)say(o, KEEPER_NO_ANSWER, a->text);
-	return keeper_table[KEEPER_NO_ANSWER].ocf;
+		if (a->is_not_listening)
+			code = KEEPER_EXIT_NOT_LISTENING;
+	}
+	return code;
 }
 
 /* Until smbd answers, the keeper is gone, or the time is up */
@@ -457,7 +462,10 @@ int keeper_status(const struct keeper_options *o)
 	}
 	if (keeper_is_full(o, &f, &a))
 		return say(o, KEEPER_CLOSES, "");
-	return say(o, (enum keeper_reason)health, a.text);
+	code = say(o, (enum keeper_reason)health, a.text);
+	if (health == KEEPER_NO_ANSWER && a.result == SMB_PROBE_CLOSES)
+		return KEEPER_EXIT_CLOSES;
+	return health == KEEPER_WAITS ? KEEPER_EXIT_CLUSTER_WAITS : code;
 }
 
 /* ---- stop

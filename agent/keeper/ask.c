@@ -38,6 +38,7 @@ static void not_listening_report(const struct keeper_file *f, const struct liste
 	char where[LISTEN_TEXT] = "";
 	bool is_somewhere = listen_ways(l, f->port, &way, 1) == 1;
 
+	a->is_not_listening = true;
 	if (is_somewhere)
 		listen_address_text(&way, where, sizeof(where));
 	if (f->address[0] != '\0')

@@ -57,11 +57,16 @@ struct keeper_options {
 	FILE *out;	  /* where the sentence goes */
 };
 
-/* Of a start that has failed because of what happened just then, as the end of the daemon's engine:
- * EX_TEMPFAIL, no code of OCF */
-#define KEEPER_TRY_AGAIN 75
+/* Exit codes beside those of OCF, for results about which the agent has more to decide. smbd.in has the same numbers. */
+enum keeper_exit {
+	/* A start has failed because of what happened just then, such as the end of the daemon's engine */
+	KEEPER_TRY_AGAIN = 75,
+	KEEPER_EXIT_NOT_LISTENING, /* a start has timed out before smbd listened */
+	KEEPER_EXIT_CLOSES, /* a status: smbd has closed the connection, and no limit that was given explains that */
+	KEEPER_EXIT_CLUSTER_WAITS, /* a status: KEEPER_WAITS */
+};
 
-/* Each prints one sentence and returns an OCF exit code, within timeout_ms.
+/* Each prints one sentence and returns an OCF exit code or one of those, within timeout_ms.
  * start   starts smbd unless it runs, and waits until it answers
  * status  whether smbd runs, and it and the others answer
  * stop    ends every process of this smbd, by force what does not go; an smbd that was not started
@@ -118,7 +123,8 @@ struct keeper_answer {
 	enum smb_probe_result result;
 	bool
 	    is_alive; /* it answers, if only with a refusal; or it closes new connections, and has clients */
-	char text[256]; /* where it was asked, and what it said */
+	bool is_not_listening; /* where it should, so it was not asked */
+	char text[256];	       /* where it was asked, and what it said */
 };
 /* Asks the smbd that the run file tells of; ends within timeout_ms. 0 or -errno */
 int keeper_ask(const struct keeper_file *f, enum smb_probe_depth depth, unsigned int timeout_ms,

@@ -56,7 +56,7 @@ class SmbConf:
         return (self.words("dns hostname") or usual) + self.words("additional dns hostnames") if is_member else []
 
     def port(self) -> int:
-        """Of smbd's TCP ports, the one that ocf:cotdb:smbd probes by default: see smb_ports() in agent/smbd.in"""
+        """Of smbd's TCP ports, the one that ocf:cotdb:smbd probes by default: see smb_ports() in agent/smbd_conf.sh"""
         ports = []
         for word in self.words("smb ports") + self.words("server smb transports"):
             if number := re.fullmatch(r"(?:tcp:|nbt:)?([0-9]{1,5})", word):
