@@ -108,9 +108,9 @@ void proof_begin(struct flow *f);
 void proof_end(struct flow *f);
 int proof_tick(void);
 
-void hold_begin(struct flow *f, bool needs_idle);
+void flow_hold(struct flow *f, bool needs_idle);
 void hold_confirm(struct flow *f);
-void hold_end(struct flow *f);
+void flow_release(struct flow *f);
 int hold_tick(void);
 
 #endif

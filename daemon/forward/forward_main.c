@@ -84,7 +84,7 @@ static gboolean flow_equal(gconstpointer a, gconstpointer b)
 static void flow_unroute(struct flow *f)
 {
 	proof_end(f);
-	hold_end(f);
+	flow_release(f);
 	rules_route(f, false);
 }
 
@@ -168,11 +168,11 @@ static bool order_take(struct cursor *c)
 	else if (order == FORWARD_PROVE)
 		proof_begin(f);
 	else if (order == FORWARD_HOLD || order == FORWARD_HOLD_IDLE)
-		hold_begin(f, order == FORWARD_HOLD_IDLE);
+		flow_hold(f, order == FORWARD_HOLD_IDLE);
 	else if (order == FORWARD_CONFIRM)
 		hold_confirm(f);
 	else if (order == FORWARD_RESUME)
-		hold_end(f);
+		flow_release(f);
 	if (++uncommitted == ORDERS_PER_COMMIT)
 		commit();
 	return true;

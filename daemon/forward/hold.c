@@ -21,7 +21,7 @@
 
 static LIST_HEAD(, flow) held;
 
-void hold_end(struct flow *f)
+void flow_release(struct flow *f)
 {
 	if (f->hold.since_ms == 0)
 		return;
@@ -33,7 +33,7 @@ void hold_end(struct flow *f)
 
 static void hold_give_up(struct flow *f)
 {
-	hold_end(f);
+	flow_release(f);
 	verdict_send(f, FORWARD_RESUMED);
 }
 
@@ -46,7 +46,7 @@ static bool seems_idle(struct flow *f)
 	       socket_traffic(f, &now) == 0 && now.silent_ms >= KEPT_IDLE_MS;
 }
 
-void hold_begin(struct flow *f, bool needs_idle)
+void flow_hold(struct flow *f, bool needs_idle)
 {
 	if (needs_idle && !seems_idle(f)) {
 		hold_give_up(f);

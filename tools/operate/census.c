@@ -108,7 +108,7 @@ static bool locks_are_on(const struct smb_locks *locks, struct slice key)
 	return locks->n > 0 && slice_equal(key, slice_of(locks->file_id, SAMBA_FILE_ID_BYTES));
 }
 
-char *file_text(const struct samba_file *file)
+char *samba_file_text(const struct samba_file *file)
 {
 	char *text = text_format("%.*s/%.*s", NAME_BYTES, file->directory, NAME_BYTES, file->path);
 
@@ -123,7 +123,7 @@ static void file_note(struct smb_locks *locks, struct slice data, uint32_t uid)
 	if (locks->file != NULL || samba_file_parse(data, &file) != 0)
 		return;
 	locks->uid = uid;
-	locks->file = file_text(&file);
+	locks->file = samba_file_text(&file);
 }
 
 static int opens_count(void *census, struct slice key, uint32_t flags, struct slice data)

@@ -43,7 +43,7 @@ void census_end(struct census *c);
 bool database_read(const struct tool *t, json *status, const char *name, uint32_t pnn,
 		   record_visit *visit, void *arg, struct verdict *why);
 /* The share's directory and the path below it, shortened for printing; the caller's to free() */
-char *file_text(const struct samba_file *file);
+char *samba_file_text(const struct samba_file *file);
 /* NULL: Pacemaker has no such node */
 const char *smb_client_node(const struct operation *o, const struct smb_client *client);
 /* Whether the channel is known to go to none of the service addresses in an engine's status */

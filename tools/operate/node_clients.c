@@ -85,7 +85,7 @@ static void open_note(struct node_clients *c, struct node_client *client, struct
 	if (samba_file_parse(data, &file) != 0)
 		file_add(client, text_copy("an unknown file"), open->uid);
 	else if (!only_watches(c, open, &file))
-		file_add(client, file_text(&file), open->uid);
+		file_add(client, samba_file_text(&file), open->uid);
 }
 
 static int opens_note(void *clients, struct slice key, uint32_t flags, struct slice data)
