@@ -59,21 +59,21 @@ void serving_facts_free(struct serving_facts *f);
 
 enum serving_result { SERVING_UNKNOWN, SERVING_WORKS, SERVING_FAILS };
 
-/* Whom a fault stops. A move resets the connected users, so it may hurt more than a fault that leaves them working. */
+/* The columns of fault.def, which explains their values */
 enum serving_stops { STOPS_CONNECTED, STOPS_LOGINS, STOPS_SOME, STOPS_NOBODY };
 
 enum serving_course {
-	COURSE_LASTS,	/* until somebody mends it */
-	COURSE_ENDS,	/* by itself, as a rule */
-	COURSE_FOLLOWS, /* the clients, to whichever node they use */
+	COURSE_LASTS,
+	COURSE_ENDS,
+	COURSE_FOLLOWS,
 };
 
-/* What a new client gets, the worst first; nodes are compared by this. Release 0.4 sends none, which counts as the first. */
+/* The worst comes first. Release 0.4 sends none, which counts as the first. */
 enum serving_impact {
-	IMPACT_ALL,	  /* nobody gets in */
-	IMPACT_TRANSIENT, /* the same, but such a fault tends to end by itself */
-	IMPACT_SOME,	  /* other shares work, or other users get in */
-	IMPACT_NONE,	  /* only optional shares are affected */
+	IMPACT_ALL,
+	IMPACT_TRANSIENT,
+	IMPACT_SOME,
+	IMPACT_NONE,
 };
 
 struct serving_effect {
