@@ -3,6 +3,9 @@
 noinst_LIBRARIES += libtools.a
 libtools_a_SOURCES = \
 	tools/common/address_agent.c tools/common/address_agent.h \
+	tools/common/ask.c tools/common/ask.h \
+	tools/common/ask_nodes.c tools/common/ask_nodes.h \
+	tools/common/ask_records.c tools/common/ask_records.h \
 	tools/common/authentication_file.c tools/common/authentication_file.h \
 	tools/common/clean.c tools/common/clean.h \
 	tools/common/colour.c tools/common/colour.h \
@@ -31,6 +34,8 @@ cotdb_smb_probe_SOURCES = tools/smb_probe/main.c
 cotdb_smb_probe_LDADD = libsmbd.a libcotdb-base.a
 
 include tools/layout/local.mk
+include tools/forecast/local.mk
+include tools/picture/local.mk
 include tools/smb_conf/local.mk
 include tools/nfs_conf/local.mk
 include tools/cotdb/local.mk

@@ -8,6 +8,7 @@ libcotdb_cib_a_SOURCES = \
 	daemon/cib/cib_fetch.c daemon/cib/cib_fetch.h \
 	daemon/cib/cib_followers.c daemon/cib/cib_followers.h \
 	daemon/cib/cib_graph.c daemon/cib/cib_graph.h \
+	daemon/cib/cib_keeping.c daemon/cib/cib_keeping.h \
 	daemon/cib/cib_link.c \
 	daemon/cib/cib_node.c \
 	daemon/cib/cib_operation.h \

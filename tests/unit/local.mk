@@ -4,8 +4,8 @@
 # The linker takes from a library only the files that define something still missing. So a test may define functions of
 # the product itself, if it needs nothing else from their file. Mocks that several tests share are in a library
 # libNAME_world.a, which goes before the product in the programs that depend on it.
-LDADD = $(filter %_world.a,$^) libcommand.a libreport.a libcheck.a libcommand.a libmigrate.a liblayout.a libbench.a \
-	libnfs-conf.a libsamba-effect.a libtools.a libwatch.a libsamba-conf.a \
+LDADD = $(filter %_world.a,$^) libcommand.a libreport.a libcheck.a libcommand.a libforecast.a libpicture.a \
+	libmigrate.a liblayout.a libbench.a libnfs-conf.a libsamba-effect.a libtools.a libwatch.a libsamba-conf.a \
 	libsmbd.a libstatus.a libcotdb-client.a libsupervisor.a libpacemaker.a libworker.a libclients.a libengine.a \
 	libcotdb-cib.a libfiles.a libcore.a libcommon.a libcotdb-base.a $(QB_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) \
 	$(CFG_LIBS) $(CMAP_LIBS) -lcorosync_common $(TDB_LIBS) $(SODIUM_LIBS) $(JSON_LIBS) $(XML_LIBS) $(BZ2_LIBS) \

@@ -12,16 +12,16 @@
 
 #include <stdlib.h>
 #include "edit.h"
+#include "daemon/cib/cib_keeping.h"
 #include "lib/json_add.h"
 #include "lib/status/field.h"
-#include "tools/check/failover.h"
-#include "tools/check/keeping.h"
-#include "tools/check/survey.h"
-#include "tools/check/transition.h"
 #include "tools/common/progress.h"
 #include "tools/common/text_list.h"
 #include "tools/common/tool.h"
-#include "tools/cotdb/health/picture.h"
+#include "tools/forecast/effects.h"
+#include "tools/forecast/transition.h"
+#include "tools/picture/pacemaker.h"
+#include "tools/picture/picture.h"
 
 #define WHY_SIZE 600
 
@@ -251,7 +251,7 @@ bool hold_forecast(const struct operation *o, const struct hold *h, struct trans
 		   char why[WHY_SIZE]);
 /* Finds the constraints' final effects, also by way of smbd's node attribute. The caller frees *e, also after a
  * failure. */
-int hold_effects(const struct operation *o, const struct hold *h, struct failover_effects *e);
+int hold_effects(const struct operation *o, const struct hold *h, struct forecast_effects *e);
 /* Takes back the constraint that was added last, before hold_begin() */
 void hold_drop_last(struct hold *h);
 /* Puts the constraints into the cluster; fails if o->state has another hold, or the configuration has changed since */

@@ -5,7 +5,7 @@
 
 #include "daemon/cib/cib_operation.h"
 #include "lib/monotonic.h"
-#include "tools/cotdb/ask.h"
+#include "tools/common/ask.h"
 
 _Static_assert(WHY_SIZE >= SCHEDULER_ERROR_SIZE, "the scheduler's error is passed on");
 
@@ -146,7 +146,7 @@ const struct picture *cluster_state_picture(struct operation *o)
 		return &state->picture;
 	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
 	facts = picture_gather(&brief, false);
-	json_object_object_add(facts, "pacemaker", survey_pacemaker(state->cib));
+	json_object_object_add(facts, "pacemaker", facts_of_pacemaker(state->cib));
 	picture_make(&state->picture, facts);
 	return &state->picture;
 }

@@ -122,16 +122,16 @@ bool hold_forecast(const struct operation *o, const struct hold *h, struct trans
 	return is_made;
 }
 
-int hold_effects(const struct operation *o, const struct hold *h, struct failover_effects *e)
+int hold_effects(const struct operation *o, const struct hold *h, struct forecast_effects *e)
 {
 	xmlDoc *trial = hold_trial(o, h);
 	struct cib *cib = NULL;
 	bool is_known;
 
-	*e = (struct failover_effects){ .n = 0 };
+	*e = (struct forecast_effects){ .n = 0 };
 	is_known =
 	    cib_of_tree(xmlDocGetRootElement(trial), &cib, e->error, sizeof(e->error)) == 0 &&
-	    failover_effects_find(cib, answer_ms(o), e);
+	    forecast_effects_find(cib, answer_ms(o), e);
 	cib_free(cib);
 	xmlFreeDoc(trial);
 	return is_known ? 0 : tool_fail(o->t, TOOL_EXIT_FAILED, "%s", e->error);

@@ -11,7 +11,7 @@
 #include "daemon/cib/cib_graph.h"
 #include "daemon/cib/cib_xml.h"
 #include "fix_layout.h"
-#include "survey.h"
+#include "tools/picture/pacemaker.h"
 
 struct followers {
 	const struct check *c;

@@ -22,22 +22,4 @@ void check_failover(const struct cib *cib, const struct cib_corosync *corosync, 
 void check_failover_planned(const struct cib *planned, unsigned int timeout_ms,
 			    struct cib_findings *f);
 
-/* What Pacemaker would do to a resource that runs now */
-struct failover_effect {
-	char *resource, *node; /* a primitive, and where it runs */
-	const char *verb;      /* "stop", "move", "restart" or "demote" */
-};
-
-struct failover_effects {
-	struct failover_effect *list;
-	size_t n;
-	char error[CIB_TEXT_SIZE];
-};
-
-/* Finds the effects of an uncommitted CIB. False: e->error says why they are not known. Either way the caller frees
- * *e. */
-bool failover_effects_find(const struct cib *planned, unsigned int timeout_ms,
-			   struct failover_effects *e);
-void failover_effects_free(struct failover_effects *e);
-
 #endif

@@ -6,13 +6,10 @@
 #include <libxml/hash.h>
 #include "daemon/cib/cib_xml.h"
 #include "findings.h"
-#include "transition.h"
+#include "tools/forecast/model.h"
 
 /* The attribute of an element in the model that is part of an obstacle: that obstacle's index */
 #define OBSTACLE_MARK "cotdb-obstacle"
-
-/* The id of a constraint that only the model has */
-#define MODEL_LOCATION "cotdb-model-location"
 
 enum obstacle_class {
 	OBSTACLE_LEFTOVER = 1,	 /* a failure, or the ban that a move has left */
@@ -45,10 +42,6 @@ struct loss {
 	bool *is_served; /* buffer for a trial's result */
 };
 
-/* Maximum number of transitions to follow. A real cluster needs several when stickiness or a node attribute changes on
- * the way. */
-#define TRANSITIONS_MAX 4
-
 struct simulation {
 	const struct cib *cib;
 	xmlDoc *model; /* the CIB as the scheduler gets it */
@@ -64,40 +57,6 @@ struct simulation {
 	bool has_smbd;			  /* smbd ran on some node in the last trial */
 	char error[SCHEDULER_ERROR_SIZE]; /* of the last trial, if it failed */
 };
-
-static inline bool has_prefix(const char *text, const char *prefix)
-{
-	return text != NULL && strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
-static inline void attr_set(xmlNode *n, const char *name, const char *value)
-{
-	(void)xmlSetProp(n, (const xmlChar *)name, (const xmlChar *)value);
-}
-
-static inline xmlNode *element_add(xmlNode *parent, const char *name)
-{
-	return xmlNewChild(parent, NULL, (const xmlChar *)name, NULL);
-}
-
-static inline void element_remove(xmlNode *n)
-{
-	xmlUnlinkNode(n);
-	xmlFreeNode(n);
-}
-
-/* The element after n in document order, within top; NULL: there is none. may_enter: also n's own children */
-static inline xmlNode *element_after(const xmlNode *n, const xmlNode *top, bool may_enter)
-{
-	xmlNode *next = may_enter ? child_of(n, NULL) : NULL;
-
-	for (; next == NULL && n != top; n = n->parent)
-		next = next_of(n->next, NULL);
-	return next;
-}
-
-#define FOR_EACH_BELOW(n, top)                                                                     \
-	for (xmlNode *n = child_of(top, NULL); n != NULL; n = element_after(n, top, true))
 
 /* The first primitive for which the row is true; their number if there is none */
 static inline size_t row_first(const struct cib *cib, const bool *row)
@@ -122,33 +81,11 @@ static inline bool is_promotable(const struct cib *cib, const struct cib_primiti
 
 /* ---- failover_model.c ---- */
 
-/* A copy of the CIB without what does not matter to the scheduler, in which each cluster node has a <node_state>. The
- * caller frees it; NULL: no memory */
-xmlDoc *model_new(const struct cib *cib);
-/* Whether the node of this <node_state> has joined, and is not leaving */
-bool model_is_up(const xmlNode *state);
-/* Whether a transient attribute that the model has kept is there for rules or for node health */
-bool model_is_for_rules(const char *attribute);
 /* Lets the model's resources start, stop and move until they stay where they are, and sets s->settled. Fills
  * l->is_served. False, also below: s->error says why there is no answer. */
 bool model_settle(struct simulation *s, const struct loss *l);
 /* Asks the scheduler about the model without the lifted obstacles, and after that loss. Fills l->is_served. */
 bool model_try(struct simulation *s, const struct loss *l);
-
-/* ---- failover_status.c; root is a model's ---- */
-
-void status_set_up(xmlNode *state, bool is_up);
-/* Records that all actions of the transition have succeeded */
-void transition_apply(const struct transition *t, xmlNode *root);
-/* Whether it sets the node attribute which says that smbd runs, on a node that lacks it */
-bool transition_announces(const struct transition *t, const xmlNode *root);
-/* Sets or removes that attribute, as the operation that is under way on this node will */
-void status_announce_pending(xmlNode *state, const xmlNode *op);
-/* Removes that attribute */
-void status_lose_smbd(xmlNode *root, const struct cib_primitive *smbd, const struct cib_node *node);
-/* Records that p cannot start on that node; cib was read from root */
-void status_fail(const struct cib *cib, xmlNode *root, const struct cib_primitive *p,
-		 const struct cib_node *node);
 
 /* ---- failover.c ---- */
 

@@ -1,17 +1,15 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* keeping.h: where keep_connections cannot work (doc/design/kept-connections.md), for check and the plans of moves */
+/* keeping.h: where keep_connections cannot work (doc/design/kept-connections.md) */
 #ifndef COTDB_CHECK_KEEPING_H
 #define COTDB_CHECK_KEEPING_H
 
+#include "daemon/cib/cib_keeping.h"
 #include "findings.h"
 #include "lib/json_add.h"
 
 /* Makes sed delete cotdb-forward's tables from what `nft list ruleset` prints */
 #define KEEPING_SED "'/^table [a-z]* cotdb_[0-9]* {/,/^}/d'"
 
-bool keeping_is_on(const struct cib *cib);
-/* What in the CIB rules it out for that address, as a static text; NULL: nothing does */
-const char *keeping_obstacle(const struct cib *cib, const struct cib_primitive *address);
 void check_keeping(const struct cib *cib, struct cib_findings *f);
 /* statuses: a list, one for each node */
 void check_forwarding(const struct cib *cib, json *statuses, struct cib_findings *f);

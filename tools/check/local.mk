@@ -20,13 +20,11 @@ libcheck_a_SOURCES = \
 	tools/check/databases.c \
 	tools/check/env_file.c tools/check/env_file.h \
 	tools/check/failover.c tools/check/failover.h \
-	tools/check/failover_effects.c \
 	tools/check/failover_memory.c \
 	tools/check/failover_model.c \
 	tools/check/failover_obstacles.c \
 	tools/check/failover_private.h \
 	tools/check/failover_resources.c \
-	tools/check/failover_status.c \
 	tools/check/fencing_time.c \
 	tools/check/findings.c tools/check/findings.h \
 	tools/check/firewall.c \
@@ -44,24 +42,21 @@ libcheck_a_SOURCES = \
 	tools/check/problems.c \
 	tools/check/rules.def \
 	tools/check/sbd_conf.c tools/check/sbd_conf.h \
-	tools/check/scheduler.c tools/check/scheduler.h \
 	tools/check/share_mounts.c \
 	tools/check/shares.c \
 	tools/check/smbd.c tools/check/smbd.h \
 	tools/check/smbd_addresses.c \
 	tools/check/space.c \
-	tools/check/survey.c tools/check/survey.h \
-	tools/check/survey_pacemaker.c \
+	tools/check/survey.c \
 	tools/check/systemd.c \
 	tools/check/takeover.c \
-	tools/check/transition.c tools/check/transition.h \
 	tools/check/votes.c tools/check/votes.h \
 	tools/check/watchdog.c
 
 # cotdb check
 pkglibexec_PROGRAMS += cotdb-check
 cotdb_check_SOURCES = tools/check/main.c
-cotdb_check_LDADD = libcheck.a libnfs-conf.a libsamba-effect.a libcommand.a liblayout.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a \
+cotdb_check_LDADD = libcheck.a libnfs-conf.a libsamba-effect.a libcommand.a libforecast.a libpicture.a liblayout.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a \
 	libcotdb-cib.a libfiles.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) \
 	$(VOTEQUORUM_LIBS) $(libcotdb_cib_libs)
 

@@ -29,8 +29,8 @@
 #include "daemon/cib/cib_corosync.h"
 #include "daemon/cib/cib_fetch.h"
 #include "smbd.h"
-#include "survey.h"
 #include "tools/common/json_print.h"
+#include "tools/picture/pacemaker.h"
 
 /* Takes the value */
 static void line_print(const char *name, json *value)
@@ -91,7 +91,7 @@ static void survey_print(const char *cib_file, bool with_own)
 				  : cib_fetch(&cib, error, sizeof(error));
 
 	if (rc == 0)
-		line_print("pacemaker", survey_pacemaker(cib));
+		line_print("pacemaker", facts_of_pacemaker(cib));
 	else
 		line_print("pacemaker_error", json_object_new_string(error));
 	if (cib_file == NULL && cib_corosync_read(&corosync) == 0)

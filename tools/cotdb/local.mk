@@ -2,9 +2,6 @@
 # The command's parts without main(): for cotdb, cotdb-report and the tests
 noinst_LIBRARIES += libcommand.a
 libcommand_a_SOURCES = \
-	tools/cotdb/ask.c tools/cotdb/ask.h \
-	tools/cotdb/ask_nodes.c tools/cotdb/ask_nodes.h \
-	tools/cotdb/ask_records.c tools/cotdb/ask_records.h \
 	tools/cotdb/commands/accept_loss.c \
 	tools/cotdb/commands/addresses.c \
 	tools/cotdb/commands/begin.c \
@@ -62,8 +59,6 @@ libcommand_a_SOURCES = \
 	tools/cotdb/events/ask_events.c tools/cotdb/events/ask_events.h \
 	tools/cotdb/events/since.c tools/cotdb/events/since.h \
 	tools/cotdb/events/timeline.c tools/cotdb/events/timeline.h \
-	tools/cotdb/health/count.c \
-	tools/cotdb/health/gather.c \
 	tools/cotdb/health/health.h \
 	tools/cotdb/health/judge.c tools/cotdb/health/judge.h \
 	tools/cotdb/health/floors_text.c tools/cotdb/health/floors_text.h \
@@ -81,9 +76,6 @@ libcommand_a_SOURCES = \
 	tools/cotdb/health/judge_settings.c \
 	tools/cotdb/health/judge_space.c \
 	tools/cotdb/health/judge_streams.c \
-	tools/cotdb/health/picture.c tools/cotdb/health/picture.h \
-	tools/cotdb/health/picture_ports.c \
-	tools/cotdb/health/picture_verdict.c \
 	tools/cotdb/health/problems.def \
 	tools/cotdb/health/rounds.c \
 	tools/cotdb/health/text.c \
@@ -103,6 +95,6 @@ libcommand_a_SOURCES = \
 
 sbin_PROGRAMS += cotdb
 cotdb_SOURCES = tools/cotdb/main.c
-cotdb_LDADD = libcommand.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a libcotdb-cib.a libfiles.a libcommon.a \
+cotdb_LDADD = libcommand.a libpicture.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a libcotdb-cib.a libfiles.a libcommon.a \
 	libcotdb-base.a $(JSON_LIBS) $(SODIUM_LIBS) $(TDB_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS)
 EXTRA_cotdb_DEPENDENCIES = cotdb-check$(EXEEXT) cotdb-migrate$(EXEEXT) cotdb-report$(EXEEXT) cotdb-setup$(EXEEXT)

@@ -15,8 +15,8 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include "lib/text.h"
+#include "tools/common/ask.h"
 #include "tools/common/service_address.h"
-#include "tools/cotdb/ask.h"
 #include "tools/cotdb/top/top.h"
 
 #define NAME_BYTES 200 /* of a share's directory, and of the path below it */

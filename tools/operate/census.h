@@ -5,7 +5,7 @@
 
 #include "lib/samba_open.h"
 #include "operate.h"
-#include "tools/cotdb/ask_records.h"
+#include "tools/common/ask_records.h"
 
 /* Clients that are counted, listed in JSON, and printed */
 #define CLIENTS_MAX 100000U

@@ -27,7 +27,7 @@ cotdb_operate_SOURCES = \
 	tools/operate/update.c \
 	tools/operate/update_obstacles.c \
 	tools/operate/watches.c tools/operate/watches.h
-cotdb_operate_LDADD = libchange.a libcheck.a libnfs-conf.a libcommand.a liblayout.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a \
+cotdb_operate_LDADD = libchange.a libcheck.a libnfs-conf.a libcommand.a libforecast.a libpicture.a liblayout.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a \
 	libcotdb-cib.a libfiles.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) \
 	$(XML_LIBS) $(BZ2_LIBS) $(CMAP_LIBS) $(QUORUM_LIBS) -lresolv
 EXTRA_cotdb_DEPENDENCIES += cotdb-operate$(EXEEXT)

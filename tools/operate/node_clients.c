@@ -17,7 +17,7 @@
 #include "lib/monotonic.h"
 #include "lib/protocol.h"
 #include "lib/status/ask.h"
-#include "tools/cotdb/ask.h"
+#include "tools/common/ask.h"
 
 #define HOLD_MS 500U
 #define POLL_MS 5U

@@ -130,7 +130,7 @@ static int effect_judge(struct operation *o, const struct transition *f, const s
 
 /* NULL: the effect is on cotdb, Samba or a service address, or Pacemaker would stop the resource anyway */
 static const struct cib_primitive *other_of(const struct cluster_state *state,
-					    const struct failover_effect *x)
+					    const struct forecast_effect *x)
 {
 	const struct cib_primitive *p = primitive_named(state->cib, x->resource);
 
@@ -140,9 +140,9 @@ static const struct cib_primitive *other_of(const struct cluster_state *state,
 		   : p;
 }
 
-static bool has_effect(const struct failover_effects *e, const struct failover_effect *x)
+static bool has_effect(const struct forecast_effects *e, const struct forecast_effect *x)
 {
-	for (const struct failover_effect *y = e->list; y < e->list + e->n; y++)
+	for (const struct forecast_effect *y = e->list; y < e->list + e->n; y++)
 		if (is_same(x->resource, y->resource) && is_same(x->node, y->node) &&
 		    is_same(x->verb, y->verb))
 			return true;
@@ -150,7 +150,7 @@ static bool has_effect(const struct failover_effects *e, const struct failover_e
 }
 
 /* Whether fewer resources are touched, and none in a new way: a mount that stays would stop smbd instead of moving it */
-static bool is_milder(const struct failover_effects *after, const struct failover_effects *before)
+static bool is_milder(const struct forecast_effects *after, const struct forecast_effects *before)
 {
 	for (size_t i = 0; i < after->n; i++)
 		if (!has_effect(before, &after->list[i]))
@@ -160,7 +160,7 @@ static bool is_milder(const struct failover_effects *after, const struct failove
 
 /* Adds a constraint for each resource that can stay where it is. *e: what is left of the effects, which the caller
  * frees */
-static int others_pin(const struct operation *o, struct hold *h, struct failover_effects *e)
+static int others_pin(const struct operation *o, struct hold *h, struct forecast_effects *e)
 {
 	int code = hold_effects(o, h, e);
 
@@ -169,7 +169,7 @@ static int others_pin(const struct operation *o, struct hold *h, struct failover
 		const char *node = e->list[i].node;
 		bool may_stay =
 		    p != NULL && p->clone_id == NULL && is_same(e->list[i].verb, "move");
-		struct failover_effects pinned;
+		struct forecast_effects pinned;
 
 		i++;
 		if (!may_stay)
@@ -177,12 +177,12 @@ static int others_pin(const struct operation *o, struct hold *h, struct failover
 		hold_add(h, p->id, node, "INFINITY");
 		code = hold_effects(o, h, &pinned);
 		if (code == 0 && is_milder(&pinned, e)) {
-			failover_effects_free(e);
+			forecast_effects_free(e);
 			*e = pinned;
 			i = 0;
 		} else {
 			hold_drop_last(h);
-			failover_effects_free(&pinned);
+			forecast_effects_free(&pinned);
 		}
 	}
 	return code;
@@ -201,12 +201,12 @@ static bool is_in_plan(const struct operation *o, const char *id)
 static int others_judge(struct operation *o, struct hold *h, json *step, bool is_accepted)
 {
 	json *others = field(step, "also_stops");
-	struct failover_effects e;
+	struct forecast_effects e;
 	int code = others_pin(o, h, &e);
 
 	if (others == NULL)
 		others = add_list(step, "also_stops");
-	for (const struct failover_effect *x = e.list; x < e.list + e.n && code == 0; x++) {
+	for (const struct forecast_effect *x = e.list; x < e.list + e.n && code == 0; x++) {
 		const struct cib_primitive *p = other_of(&o->state, x);
 
 		if (p == NULL || list_has(others, x->resource))
@@ -219,7 +219,7 @@ static int others_judge(struct operation *o, struct hold *h, json *step, bool is
 		else
 			json_object_array_add(others, json_object_new_string(x->resource));
 	}
-	failover_effects_free(&e);
+	forecast_effects_free(&e);
 	return code;
 }
 

@@ -13,6 +13,7 @@
 #include "daemon/common/reclock_spec.h"
 #include "tools/check/findings.h"
 #include "tools/common/run.h"
+#include "tools/cotdb/health/health.h"
 
 static bool is_healthy(const struct picture *p, bool with_cotdb, struct verdict *v)
 {

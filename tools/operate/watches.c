@@ -18,7 +18,7 @@
 #include "lib/monotonic.h"
 #include "lib/protocol.h"
 #include "lib/samba_notify.h"
-#include "tools/cotdb/ask.h"
+#include "tools/common/ask.h"
 
 #define BROADCAST_MS	1500U
 #define SEARCH_AGAIN_MS 5000U

@@ -13,7 +13,8 @@
 #include <stdlib.h>
 #include "daemon/samba/account_table.h"
 #include "lib/monotonic.h"
-#include "tools/cotdb/health/picture.h"
+#include "tools/cotdb/health/health.h"
+#include "tools/picture/picture.h"
 
 #define LOOKUPS_MAX 10000U
 #define POLL_MS	    250

@@ -16,11 +16,11 @@ static unsigned int scheduler_ms(const struct setup *s)
 void forecast_disturbances(struct setup *s, xmlDoc *after, const struct texts *expected)
 {
 	struct cib *planned = edit_read(after);
-	struct failover_effects effects = { .n = 0 };
+	struct forecast_effects effects = { .n = 0 };
 
-	if (!failover_effects_find(planned, scheduler_ms(s), &effects))
+	if (!forecast_effects_find(planned, scheduler_ms(s), &effects))
 		setup_refuse(s, "cannot tell what Pacemaker would do: %s", effects.error);
-	for (const struct failover_effect *e = effects.list; e < effects.list + effects.n; e++) {
+	for (const struct forecast_effect *e = effects.list; e < effects.list + effects.n; e++) {
 		char *step = text_format("Pacemaker: as a result, %s %s, which runs on %s", e->verb,
 					 e->resource, e->node);
 
@@ -28,13 +28,13 @@ void forecast_disturbances(struct setup *s, xmlDoc *after, const struct texts *e
 			texts_add_once(&s->plan, step);
 		free(step);
 	}
-	for (const struct failover_effect *e = effects.list; e < effects.list + effects.n; e++) {
+	for (const struct forecast_effect *e = effects.list; e < effects.list + effects.n; e++) {
 		const struct cib_primitive *p = primitive_named(planned, e->resource);
 
 		if (p != NULL && cib_is_nfs(p))
 			texts_add_once(&s->plan, NFS_PAUSE);
 	}
-	failover_effects_free(&effects);
+	forecast_effects_free(&effects);
 	cib_free(planned);
 }
 

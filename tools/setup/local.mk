@@ -53,6 +53,6 @@ cotdb_setup_SOURCES = \
 	tools/setup/wait.c \
 	tools/setup/wanted.c \
 	tools/setup/winbindd.c
-cotdb_setup_LDADD = libchange.a libcheck.a libnfs-conf.a libcommand.a liblayout.a libsamba-effect.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a libcotdb-cib.a \
+cotdb_setup_LDADD = libchange.a libcheck.a libnfs-conf.a libcommand.a libforecast.a libpicture.a liblayout.a libsamba-effect.a libtools.a libsmbd.a libsamba-conf.a libstatus.a libcotdb-client.a libcotdb-cib.a \
 	libfiles.a libcore.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(SODIUM_LIBS) $(VOTEQUORUM_LIBS) \
 	$(libcotdb_cib_libs) -lresolv

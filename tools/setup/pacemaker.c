@@ -11,6 +11,7 @@
 
 #include <stdlib.h>
 #include "lib/monotonic.h"
+#include "tools/check/keeping.h"
 
 #define HOLD	   "cotdb-setup"
 #define HOLD_FIRST "unfinished" /* smbd has never served */

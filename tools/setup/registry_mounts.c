@@ -18,7 +18,7 @@
 #include "daemon/samba/share.h"
 #include "lib/monotonic.h"
 #include "tools/common/run.h"
-#include "tools/cotdb/health/picture.h"
+#include "tools/picture/picture.h"
 
 #define PROPERTY "cotdb-setup-mount-lists"
 

@@ -13,7 +13,8 @@
 #include "tools/common/run.h"
 
 /* The nodes test their shares and apply the rules of check in intervals, so health needs a moment */
-#include "tools/cotdb/health/picture.h"
+#include "tools/cotdb/health/health.h"
+#include "tools/picture/picture.h"
 
 #define SETTLE_MS  30000U
 #define UNKNOWN_MS 60000U /* additional wait while health has no verdict */

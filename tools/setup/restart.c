@@ -4,7 +4,7 @@
 #include "setup.h"
 
 #include "lib/monotonic.h"
-#include "tools/cotdb/health/picture.h"
+#include "tools/picture/picture.h"
 
 /* The restart would put a waiting update of Samba into effect, without the precautions of rolling-restart */
 static void updates_refuse(struct setup *s)

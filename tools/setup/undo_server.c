@@ -25,7 +25,7 @@
 #include "lib/jenkins.h"
 #include "lib/monotonic.h"
 #include "lib/shell_word.h"
-#include "tools/cotdb/health/picture.h"
+#include "tools/picture/picture.h"
 #include "tools/smb_conf/obstacles.h"
 
 #define ATTRIBUTE "cotdb-setup-undo"

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "lib/monotonic.h"
-#include "tools/check/survey.h"
-#include "tools/cotdb/health/picture.h"
+#include "tools/picture/pacemaker.h"
+#include "tools/picture/picture.h"
 
 #define FAILED_MS 3000U /* a failure that was just cleared stays in the CIB for a moment */
 
@@ -94,7 +94,7 @@ static void servers_count(const struct setup *s, const struct cib *cib,
 
 	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
 	facts = picture_gather(&brief, false);
-	json_object_object_add(facts, "pacemaker", survey_pacemaker(cib));
+	json_object_object_add(facts, "pacemaker", facts_of_pacemaker(cib));
 	picture_make(&picture, facts);
 	FOR_EACH_NODE (n, &picture) {
 		char *what;

@@ -12,8 +12,8 @@ TABLES = {"tools/cotdb/health/problems.def": ("health", "PROBLEM", 3),
           "tools/check/rules.def": ("check", "CHECK_RULE", 3),
           "lib/veto.def": ("veto", "VETO", 2)}
 # Where else fixes are written, also in place of a row's
-OTHERS = ("tools/cotdb/health/*", "tools/check/*", "tools/verify/*", "daemon/cib/cib_rules.c", "lib/reason.def",
-          "lib/veto.c", "daemon/engine/waits/waits.c", "daemon/engine/clients/answer.def")
+OTHERS = ("tools/cotdb/health/*", "tools/picture/*", "tools/check/*", "tools/verify/*", "daemon/cib/cib_rules.c",
+          "lib/reason.def", "lib/veto.c", "daemon/engine/waits/waits.c", "daemon/engine/clients/answer.def")
 STRINGS = re.compile(r"""/\*.*?\*/|'(?:\\.|[^'\\])'|((?:"(?:\\.|[^"\\])*"\s*)+)""", re.S)
 
 

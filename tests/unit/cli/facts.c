@@ -23,7 +23,7 @@
 #define node_json survey_node_json
 #include "tools/check/survey.c"
 #undef node_json
-#include "tools/cotdb/health/gather.c"
+#include "tools/picture/gather.c"
 
 static bool is_down;
 
@@ -168,5 +168,5 @@ int main(int argc, char **argv)
 	is_down = strcmp(argv[1], "down") == 0;
 	if (!is_down)
 		engine_start(strcmp(argv[1], "troubled") == 0);
-	return json_print(stdout, health_gather(&t), JSON_ON_A_LINE) ? 0 : 1;
+	return json_print(stdout, facts_gather(&t), JSON_ON_A_LINE) ? 0 : 1;
 }

@@ -9,7 +9,8 @@
 #include <unistd.h>
 #include <libxml/parser.h>
 #include "tools/check/failover.h"
-#include "tools/check/scheduler.h"
+#include "tools/forecast/effects.h"
+#include "tools/forecast/scheduler.h"
 
 static const struct cib_corosync no_corosync = { .is_known = false };
 static const char *graph; /* NULL: it fails */
@@ -139,7 +140,7 @@ static void a_plan_has_to_serve(void **state)
 static void effects_of_a_plan(void **state)
 {
 	struct cib *cib = planned_read();
-	struct failover_effects e;
+	struct forecast_effects e;
 	char text[256] = "";
 
 	(void)state;
@@ -147,16 +148,16 @@ static void effects_of_a_plan(void **state)
 	    ACTION("start", "q", "b") ACTION("stop", "r", "a") ACTION("start", "r", "a")
 		ACTION("demote", "s:0", "a") ACTION("monitor", "t", "a")
 		    ACTION("stop", "new", "a") "</transition_graph>";
-	assert_true(failover_effects_find(cib, 30000, &e));
-	for (const struct failover_effect *x = e.list; x < e.list + e.n; x++)
+	assert_true(forecast_effects_find(cib, 30000, &e));
+	for (const struct forecast_effect *x = e.list; x < e.list + e.n; x++)
 		(void)snprintf(text + strlen(text), sizeof(text) - strlen(text), "%s %s %s;",
 			       x->verb, x->resource, x->node);
 	assert_string_equal(text, "stop p a;move q a;restart r a;demote s a;");
-	failover_effects_free(&e);
+	forecast_effects_free(&e);
 	graph = NULL;
-	assert_false(failover_effects_find(cib, 30000, &e));
+	assert_false(forecast_effects_find(cib, 30000, &e));
 	assert_string_equal(e.error, "broken");
-	failover_effects_free(&e);
+	forecast_effects_free(&e);
 	cib_free(cib);
 }
 

@@ -14,7 +14,7 @@ static uint64_t now_ms;
 #define monotonic_ms() now_ms
 #define tool_left_ms   mock_left_ms
 #define fd_wait	       mock_wait
-#define health_gather  mock_gather
+#define facts_gather   mock_gather
 #define health_judge   mock_judge
 #include "tools/cotdb/health/rounds.c"
 
@@ -35,7 +35,7 @@ int fd_wait(int fd, short events, uint64_t deadline_ms)
 }
 
 /* These facts are their own report */
-json *health_gather(const struct tool *t)
+json *facts_gather(const struct tool *t)
 {
 	static const char *const reports[] = { [PENDING] = "{'code':0,'is_pending':true}",
 					       [HANGING] = "{'code':3,'unknown':['late']}",

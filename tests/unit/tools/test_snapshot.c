@@ -14,7 +14,7 @@
 #include <unistd.h>
 #include "lib/cotdb.h"
 #include "lib/monotonic.h"
-#include "tools/cotdb/ask.h"
+#include "tools/common/ask.h"
 #include "tools/cotdb/db/content.h"
 #include "tools/cotdb/db/snapshot.h"
 

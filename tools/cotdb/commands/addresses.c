@@ -6,12 +6,12 @@
 #include <string.h>
 #include "lib/json_add.h"
 #include "lib/monotonic.h"
-#include "tools/cotdb/ask.h"
-#include "tools/cotdb/health/picture.h"
-#include "tools/common/clean.h"
 #include "lib/status/field.h"
+#include "tools/common/ask.h"
+#include "tools/common/clean.h"
 #include "tools/cotdb/output/status_text.h"
 #include "tools/cotdb/output/table.h"
+#include "tools/picture/picture.h"
 
 #define OTHERS_MS                                                                                  \
 	2000U /* for the other nodes and Pacemaker; the list is of use without their answers */

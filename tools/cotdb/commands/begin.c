@@ -3,9 +3,9 @@
 #include "commands.h"
 
 #include <unistd.h>
-#include "tools/cotdb/ask.h"
 #include "lib/protocol.h"
 #include "lib/status/field.h"
+#include "tools/common/ask.h"
 
 /* Whether the witness lists databases that only the missing nodes have */
 static int begin_is_loss(struct tool *t, bool *is_loss)

@@ -6,10 +6,10 @@
 #include "commands.h"
 
 #include <stdio.h>
-#include "tools/cotdb/ask.h"
-#include "tools/common/clean.h"
 #include "lib/json_add.h"
 #include "lib/protocol.h"
+#include "tools/common/ask.h"
+#include "tools/common/clean.h"
 
 int command_confirm_off(struct tool *t)
 {

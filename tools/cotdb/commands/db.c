@@ -8,13 +8,13 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "tools/cotdb/ask.h"
 #include "daemon/common/saved_file.h"
-#include "tools/common/clean.h"
-#include "tools/cotdb/db/source.h"
-#include "lib/status/field.h"
 #include "lib/cotdb.h"
 #include "lib/shell_word.h"
+#include "lib/status/field.h"
+#include "tools/common/ask.h"
+#include "tools/common/clean.h"
+#include "tools/cotdb/db/source.h"
 #include "tools/cotdb/output/status_text.h"
 #include "tools/cotdb/output/table.h"
 

@@ -17,12 +17,12 @@
 #include <sys/stat.h>
 #include <tdb.h>
 #include <unistd.h>
-#include "tools/cotdb/ask.h"
-#include "daemon/files/save.h"
 #include "daemon/common/saved_file.h"
 #include "daemon/common/space.h"
 #include "daemon/common/state_file.h"
 #include "daemon/common/tdb_rc.h"
+#include "daemon/files/save.h"
+#include "tools/common/ask.h"
 #include "tools/common/clean.h"
 #include "tools/common/progress.h"
 #include "db_restore.h"

@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "tools/cotdb/ask.h"
-#include "tools/common/clean.h"
-#include "tools/cotdb/db/each.h"
 #include "lib/cotdb.h"
 #include "lib/json_add.h"
+#include "tools/common/ask.h"
+#include "tools/common/clean.h"
+#include "tools/cotdb/db/each.h"
 #include "tools/cotdb/db/meaning.h"
 #include "tools/cotdb/output/table.h"
 

@@ -6,11 +6,11 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
-#include "tools/cotdb/ask.h"
+#include "lib/protocol.h"
+#include "lib/status/field.h"
+#include "tools/common/ask.h"
 #include "tools/common/clean.h"
 #include "tools/common/progress.h"
-#include "lib/status/field.h"
-#include "lib/protocol.h"
 
 #define LOOK_MS 100 /* how often --wait looks */
 

@@ -12,10 +12,10 @@
 #include "lib/json_add.h"
 #include "lib/monotonic.h"
 #include "lib/status/field.h"
+#include "tools/common/ask.h"
 #include "tools/common/clean.h"
 #include "tools/common/colour.h"
 #include "tools/common/json_print.h"
-#include "tools/cotdb/ask.h"
 #include "tools/cotdb/events/ask_events.h"
 #include "tools/cotdb/events/since.h"
 

@@ -9,11 +9,11 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include "tools/cotdb/ask.h"
-#include "tools/cotdb/health/judge.h"
+#include "daemon/common/supervisor_ask.h"
 #include "lib/status/histogram_field.h"
 #include "lib/utf8.h"
-#include "daemon/common/supervisor_ask.h"
+#include "tools/common/ask.h"
+#include "tools/cotdb/health/judge.h"
 
 struct metric {
 	const char *name, *type, *help;

@@ -19,17 +19,17 @@
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
-#include "tools/cotdb/ask.h"
-#include "tools/common/clean.h"
 #include "daemon/common/directory.h"
-#include "tools/cotdb/db/backup_write.h"
-#include "tools/cotdb/db/source.h"
-#include "lib/status/field.h"
-#include "tools/common/json_print.h"
 #include "lib/cotdb.h"
 #include "lib/fd.h"
 #include "lib/shell_word.h"
+#include "lib/status/field.h"
+#include "tools/common/ask.h"
+#include "tools/common/clean.h"
+#include "tools/common/json_print.h"
 #include "tools/common/progress.h"
+#include "tools/cotdb/db/backup_write.h"
+#include "tools/cotdb/db/source.h"
 
 #define BACK_MS 600000U /* timeout for all databases together */
 

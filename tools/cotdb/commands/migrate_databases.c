@@ -14,7 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "tools/cotdb/ask.h"
+#include "tools/common/ask.h"
 #include "tools/common/clean.h"
 #include "db_restore.h"
 #include "tools/common/json_print.h"

@@ -3,9 +3,9 @@
 #include "commands.h"
 
 #include <stdio.h>
-#include "tools/cotdb/ask.h"
-#include "tools/common/clean.h"
 #include "lib/status/field.h"
+#include "tools/common/ask.h"
+#include "tools/common/clean.h"
 #include "tools/cotdb/output/status_text.h"
 
 /* Prints one member of the status as {"name": member} */

@@ -10,11 +10,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "tools/cotdb/ask.h"
-#include "tools/common/clean.h"
-#include "lib/json_add.h"
 #include "lib/cotdb.h"
+#include "lib/json_add.h"
 #include "lib/monotonic.h"
+#include "tools/common/ask.h"
+#include "tools/common/clean.h"
 
 static int ping_print(struct tool *t, uint32_t pnn, struct asked_node node, uint64_t latency_us)
 {

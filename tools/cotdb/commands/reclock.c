@@ -12,14 +12,14 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include "tools/cotdb/ask.h"
-#include "tools/common/clean.h"
-#include "lib/status/field.h"
 #include "lib/cotdb.h"
 #include "lib/json_add.h"
 #include "lib/monotonic.h"
 #include "lib/protocol.h"
 #include "lib/status/ask.h"
+#include "lib/status/field.h"
+#include "tools/common/ask.h"
+#include "tools/common/clean.h"
 
 #define TIMEOUT_MS   60000
 #define ASK_AGAIN_MS 5

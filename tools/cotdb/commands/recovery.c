@@ -10,17 +10,17 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
-#include "tools/cotdb/ask.h"
-#include "tools/cotdb/ask_nodes.h"
-#include "tools/common/clean.h"
-#include "tools/common/colour.h"
-#include "lib/status/field.h"
+#include "daemon/common/supervisor_ask.h"
 #include "lib/duration.h"
 #include "lib/monotonic.h"
+#include "lib/protocol.h"
+#include "lib/status/field.h"
+#include "tools/common/ask.h"
+#include "tools/common/ask_nodes.h"
+#include "tools/common/clean.h"
+#include "tools/common/colour.h"
 #include "tools/cotdb/output/recovery_text.h"
 #include "tools/cotdb/output/status_text.h"
-#include "lib/protocol.h"
-#include "daemon/common/supervisor_ask.h"
 
 #define ASK_AGAIN_MS 100
 #define OTHERS_MS    1000 /* for the other nodes' waits */

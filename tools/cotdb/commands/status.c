@@ -10,12 +10,12 @@
 #include <stdlib.h>
 #include <string.h>
 #include "daemon/cib/cib_corosync.h"
-#include "tools/cotdb/ask.h"
+#include "daemon/common/supervisor_ask.h"
 #include "lib/status/field.h"
+#include "tools/common/ask.h"
 #include "tools/common/run.h"
 #include "tools/cotdb/health/health.h"
 #include "tools/cotdb/output/status_text.h"
-#include "daemon/common/supervisor_ask.h"
 
 /* Prints for which nodes corosync waits, if it does. libcmap has no time-out, so this runs in a child. */
 static int quorum_wait_print(const void *arg)

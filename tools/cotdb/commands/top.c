@@ -5,8 +5,8 @@
 #include <poll.h>
 #include <stdlib.h>
 #include "lib/monotonic.h"
+#include "tools/common/ask.h"
 #include "tools/common/colour.h"
-#include "tools/cotdb/ask.h"
 #include "tools/cotdb/top/screen.h"
 #include "tools/cotdb/top/top.h"
 

@@ -9,9 +9,9 @@
 #include <sys/mman.h>
 #include <unistd.h>
 #include "lib/json_add.h"
+#include "tools/common/ask.h"
 #include "tools/common/authentication_file.h"
-#include "tools/cotdb/ask.h"
-#include "tools/cotdb/health/picture.h"
+#include "tools/picture/picture.h"
 
 #define TIMEOUT_MS 30000U
 

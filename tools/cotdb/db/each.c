@@ -17,12 +17,12 @@
 #include "lib/json_add.h"
 #include "lib/shell_word.h"
 #include "lib/status/field.h"
+#include "tools/common/ask.h"
 #include "tools/common/clean.h"
 #include "tools/common/json_print.h"
 #include "tools/common/name.h"
 #include "tools/common/progress.h"
 #include "tools/common/text_list.h"
-#include "tools/cotdb/ask.h"
 
 /* Databases that describe what was running at the time. An old version of them does harm: Samba brings the handles
  * back with their locks (db_ctdb_migrate_persistent_recs() in source3/lib/dbwrap/dbwrap_ctdb.c), and decides by the

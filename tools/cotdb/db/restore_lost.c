@@ -21,8 +21,8 @@
 #include "lib/status/ask.h"
 #include "lib/status/field.h"
 #include "restore_commit.h"
-#include "tools/cotdb/ask.h"
-#include "tools/cotdb/ask_nodes.h"
+#include "tools/common/ask.h"
+#include "tools/common/ask_nodes.h"
 
 /* ---- what would be dropped ---- */
 

@@ -22,7 +22,7 @@
 #include "content.h"
 #include "lib/fd.h"
 #include "lib/monotonic.h"
-#include "tools/cotdb/ask.h"
+#include "tools/common/ask.h"
 
 #define STALL_MS	     20000U
 #define SLOWEST_BYTES_PER_MS 20000U /* a disk that is slower has stalled, too */

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
-#include "tools/cotdb/ask.h"
+#include "tools/common/ask.h"
 #include "backup_file.h"
 #include "restore_plan.h"
 #include "daemon/common/saved_file.h"

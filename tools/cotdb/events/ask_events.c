@@ -14,8 +14,8 @@
 #include "lib/protocol.h"
 #include "lib/status/ask.h"
 #include "lib/status/field.h"
-#include "tools/cotdb/ask.h"
-#include "tools/cotdb/ask_nodes.h"
+#include "tools/common/ask.h"
+#include "tools/common/ask_nodes.h"
 
 static int64_t wall_us(void)
 {

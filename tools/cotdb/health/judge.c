@@ -27,14 +27,6 @@ const struct problem_row problem_table[PROBLEM_COUNT] = {
 const char *const health_status_names[HEALTH_UNKNOWN + 1] = { "ok", "warning", "critical",
 							      "unknown" };
 
-json *field_find(json *object, const char *path, const char *member, const char *value)
-{
-	FOR_EACH_IN (one, field(object, path))
-		if (field(one, member) != NULL && field_is(one, member, value))
-			return one;
-	return NULL;
-}
-
 /* ---- problems ---- */
 
 /* The caller frees the result. */

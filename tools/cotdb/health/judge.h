@@ -3,7 +3,8 @@
 #ifndef COTDB_HEALTH_JUDGE_H
 #define COTDB_HEALTH_JUDGE_H
 
-#include "picture.h"
+#include "health.h"
+#include "tools/picture/picture.h"
 
 /* Shorter waits happen in a healthy cluster under load */
 #define LONG_WAIT_MS 5000U

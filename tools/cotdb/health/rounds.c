@@ -29,7 +29,7 @@ json *health_report(const struct tool *t, json **facts)
 	if (!t->has_timeout)
 		round.deadline_ms = monotonic_ms() + BRIEF_MS;
 	for (*facts = NULL;; round = *t) {
-		json *new_facts = health_gather(&round), *new_report = health_judge(new_facts);
+		json *new_facts = facts_gather(&round), *new_report = health_judge(new_facts);
 		bool is_critical = is_surely_critical(new_facts, new_report);
 		bool is_late =
 		    tool_left_ms(&round) <= HANDOVER_MS && field_count(new_report, "unknown") > 0;

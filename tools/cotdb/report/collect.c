@@ -18,11 +18,11 @@
 #include "lib/protocol.h"
 #include "lib/status/ask.h"
 #include "lib/status/field.h"
-#include "tools/common/run.h"
+#include "tools/common/ask.h"
+#include "tools/common/ask_nodes.h"
 #include "tools/common/clean.h"
+#include "tools/common/run.h"
 #include "tools/common/text_list.h"
-#include "tools/cotdb/ask.h"
-#include "tools/cotdb/ask_nodes.h"
 
 #define SLACK_MS       10000U /* a child's time beyond --timeout, since it may have several steps */
 #define LOG_LINES      "5000"

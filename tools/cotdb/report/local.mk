@@ -13,5 +13,5 @@ pkglibexec_PROGRAMS += cotdb-report
 cotdb_report_SOURCES = \
 	tools/cotdb/report/collect.c tools/cotdb/report/collect.h \
 	tools/cotdb/report/main.c
-cotdb_report_LDADD = libreport.a libcommand.a libtools.a libstatus.a libcotdb-client.a libcommon.a libcotdb-base.a \
+cotdb_report_LDADD = libreport.a libcommand.a libpicture.a libtools.a libstatus.a libcotdb-client.a libcommon.a libcotdb-base.a \
 	$(JSON_LIBS) $(TDB_LIBS) $(XML_LIBS)

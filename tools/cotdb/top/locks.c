@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include "lib/monotonic.h"
 #include "lib/protocol.h"
-#include "tools/cotdb/ask_records.h"
+#include "tools/common/ask_records.h"
 
 #define RECORDS_MAX   20000U
 #define LOCKS_MAX     32U

@@ -30,7 +30,7 @@
 #include "lib/monotonic.h"
 #include "lib/protocol.h"
 #include "lib/status/ask.h"
-#include "tools/cotdb/ask.h"
+#include "tools/common/ask.h"
 
 static bool list_has_text(json *list, const char *text)
 {

@@ -19,7 +19,7 @@
 #include "lib/json_add.h"
 #include "lib/slice.h"
 #include "lib/status/field.h"
-#include "tools/cotdb/ask_nodes.h"
+#include "tools/common/ask_nodes.h"
 
 #define TOP_INTERVAL_MS 1000U
 #define TOP_POLL_MS	25U

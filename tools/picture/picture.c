@@ -12,6 +12,14 @@
 #include <stdlib.h>
 #include "lib/protocol.h"
 
+json *field_find(json *object, const char *path, const char *member, const char *value)
+{
+	FOR_EACH_IN (one, field(object, path))
+		if (field(one, member) != NULL && field_is(one, member, value))
+			return one;
+	return NULL;
+}
+
 const char *const node_state_names[NODE_STATES] = {
 	[NODE_ONLINE] = "online",     [NODE_MAINTENANCE] = "maintenance",
 	[NODE_DRAINING] = "draining", [NODE_STOPPING] = "stopping",

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* survey.h: Pacemaker's part of the picture (tools/cotdb/health/picture.h), for programs that have the CIB */
-#ifndef COTDB_SURVEY_H
-#define COTDB_SURVEY_H
+/* pacemaker.h: Pacemaker's part of the picture (picture.h), for programs that have the CIB */
+#ifndef COTDB_PICTURE_PACEMAKER_H
+#define COTDB_PICTURE_PACEMAKER_H
 
 #include "daemon/cib/cib.h"
 #include "lib/json_add.h"
 
 /* The fact "pacemaker"; the caller's to put */
-json *survey_pacemaker(const struct cib *cib);
+json *facts_of_pacemaker(const struct cib *cib);
 /* Whether the resource is cotdb, or one of Samba's daemons */
 static inline bool is_service(const struct cib_primitive *p)
 {

@@ -7,7 +7,7 @@
  * facts. Those that have not finished at the deadline are killed.
  */
 #include "config.h"
-#include "judge.h"
+#include "picture.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -20,10 +20,10 @@
 #include "lib/protocol.h"
 #include "lib/status/ask.h"
 #include "lib/status/field.h"
+#include "tools/common/ask.h"
+#include "tools/common/ask_nodes.h"
 #include "tools/common/run.h"
 #include "tools/common/text_list.h"
-#include "tools/cotdb/ask.h"
-#include "tools/cotdb/ask_nodes.h"
 
 #define LARGE_FILE_BYTES (16U << 20)
 
@@ -133,7 +133,7 @@ static void files_count(struct tool *t)
 				continue;
 			json_object_object_add(
 			    files, field_text(db, "db_id", ""),
-			    health_count(db, (uint32_t)field_number(status, "node.pnn", 0)));
+			    facts_of_file(db, (uint32_t)field_number(status, "node.pnn", 0)));
 			if (is_large)
 				fact_send("files", json_object_get(files));
 		}
@@ -233,7 +233,7 @@ json *picture_gather(const struct tool *t, bool asks_pacemaker)
 	return facts;
 }
 
-json *health_gather(const struct tool *t)
+json *facts_gather(const struct tool *t)
 {
 	struct run supervisor = source_start(t, supervisor_status_ask),
 		   files = source_start(t, files_count);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* scheduler.h: asks Pacemaker's scheduler what it would do with a CIB */
-#ifndef COTDB_CHECK_SCHEDULER_H
-#define COTDB_CHECK_SCHEDULER_H
+#ifndef COTDB_FORECAST_SCHEDULER_H
+#define COTDB_FORECAST_SCHEDULER_H
 
 #include <stdint.h>
 #include <libxml/tree.h>

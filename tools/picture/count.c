@@ -6,7 +6,7 @@
  * any time. In return it may be off by the records that change meanwhile, or fail.
  */
 #include "config.h"
-#include "health.h"
+#include "facts.h"
 
 #include <fcntl.h>
 #include <string.h>
@@ -38,7 +38,7 @@ static int record_count(struct tdb_context *tdb, TDB_DATA key, TDB_DATA value, v
 	return 0;
 }
 
-json *health_count(json *database, uint32_t pnn)
+json *facts_of_file(json *database, uint32_t pnn)
 {
 	struct count c = { strcmp(field_text(database, "type", ""), "volatile") == 0, pnn, 0 };
 	const char *path = field_text(database, "path", "");

@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * failover_status.c: the scheduler's transitions, and what they and failures leave in a model's status section.
+ * model_status.c: the scheduler's transitions, and what they and failures leave in a model's status section.
  *
  * crm_simulate --simulate could record a transition too, but it copies the whole CIB for each action. Only the last
  * action of a resource on a node is recorded here. A resource without a history gets no digest of its parameters, so the
  * scheduler restarts it in place ever after (pcmk__check_action_config()), which changes no placement.
  */
 #include "config.h"
-#include "failover_private.h"
+#include "model.h"
 
 #include <stdio.h>
 #include "daemon/cib/cib_operation.h"

@@ -2,7 +2,7 @@
 /*
  * picture.h: which node is meant to serve what, and whether it does (doc/design/serving.md).
  *
- * Every command that needs to know this builds the picture from the facts of health.h. It is judged by serving_judge(),
+ * Every command that needs to know this builds the picture from the facts of facts.h. It is judged by serving_judge(),
  * as in the engine. Only picture_gather() has any I/O.
  */
 #ifndef COTDB_PICTURE_H
@@ -10,7 +10,7 @@
 
 #include <string.h>
 #include "daemon/common/serving_judge.h"
-#include "health.h"
+#include "facts.h"
 #include "lib/status/field.h"
 
 #define STALLED_MS 3000U  /* shorter stalls happen in a healthy cluster under load */
@@ -116,9 +116,6 @@ enum shares_state {
 enum shares_state shares_state_of(const struct node *n, json *group);
 /* NULL: the node lists no such share */
 json *share_group_find(const struct node *n, const char *share);
-
-/* judge_accounts.c: the node whose Unix accounts are most likely right; NULL: none has published any */
-const struct node *accounts_reference(const struct node *nodes, size_t n_nodes);
 
 #define FOR_EACH_NODE(n, j) for (struct node *n = (j)->nodes; n < (j)->nodes + (j)->nodes_n; n++)
 

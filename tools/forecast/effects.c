@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* failover_effects.c: what a change of the configuration would do to the resources that run (failover.h) */
+/* effects.c: follows the transitions of a model, and lists what they stop (effects.h) */
 #include "config.h"
-#include "failover.h"
-#include "failover_private.h"
+#include "effects.h"
+#include "model.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,9 +19,9 @@ static const char *verb_of(const struct transition *t, const char *id, const cha
 	return transition_has(t, "start", id, NULL) ? "move" : "stop";
 }
 
-static bool is_listed(const struct failover_effects *e, const char *id, const char *node)
+static bool is_listed(const struct forecast_effects *e, const char *id, const char *node)
 {
-	for (const struct failover_effect *x = e->list; x < e->list + e->n; x++) {
+	for (const struct forecast_effect *x = e->list; x < e->list + e->n; x++) {
 		if (strcmp(x->resource, id) == 0 && strcmp(x->node, node) == 0)
 			return true;
 	}
@@ -35,9 +35,9 @@ static bool runs_now(const struct cib *cib, const char *id, const char *name)
 	return node != NULL && cib_history(node, &(struct cib_primitive){ .id = id }).is_started;
 }
 
-/* Restarts in a later transition may come from the model's missing digests (failover_status.c) */
+/* Restarts in a later transition may come from the model's missing digests (model_status.c) */
 static void effects_add(const struct cib *cib, const struct transition *t, bool is_first,
-			struct failover_effects *e)
+			struct forecast_effects *e)
 {
 	FOR_EACH_ACTION (op, t, "rsc_op") {
 		const char *node = attr_of(op, "on_node"), *verb;
@@ -51,18 +51,18 @@ static void effects_add(const struct cib *cib, const struct transition *t, bool 
 		if (e->list == NULL)
 			abort();
 		e->list[e->n++] =
-		    (struct failover_effect){ text_copy(id.text), text_copy(node), verb };
+		    (struct forecast_effect){ text_copy(id.text), text_copy(node), verb };
 	}
 }
 
-bool failover_effects_find(const struct cib *planned, unsigned int timeout_ms,
-			   struct failover_effects *e)
+bool forecast_effects_find(const struct cib *planned, unsigned int timeout_ms,
+			   struct forecast_effects *e)
 {
 	uint64_t deadline_ms = monotonic_ms() + timeout_ms;
 	xmlDoc *model = model_new(planned);
 	bool is_answered = model != NULL, is_moving = true;
 
-	*e = (struct failover_effects){ .error = "out of memory" };
+	*e = (struct forecast_effects){ .error = "out of memory" };
 	for (int round = 0; round < TRANSITIONS_MAX && is_answered && is_moving; round++) {
 		struct transition t;
 
@@ -76,12 +76,12 @@ bool failover_effects_find(const struct cib *planned, unsigned int timeout_ms,
 	return is_answered;
 }
 
-void failover_effects_free(struct failover_effects *e)
+void forecast_effects_free(struct forecast_effects *e)
 {
 	for (size_t i = 0; i < e->n; i++) {
 		free(e->list[i].resource);
 		free(e->list[i].node);
 	}
 	free(e->list);
-	*e = (struct failover_effects){ .n = 0 };
+	*e = (struct forecast_effects){ .n = 0 };
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* transition.h: the actions that Pacemaker's scheduler would take with a CIB */
-#ifndef COTDB_CHECK_TRANSITION_H
-#define COTDB_CHECK_TRANSITION_H
+#ifndef COTDB_FORECAST_TRANSITION_H
+#define COTDB_FORECAST_TRANSITION_H
 
 #include <stdint.h>
 #include <libxml/hash.h>

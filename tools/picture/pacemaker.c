@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* survey_pacemaker.c: what is meant to run on each node by the CIB, and what does. survey.c describes the JSON. */
+/* pacemaker.c: what is meant to run on each node by the CIB, and what does. tools/check/survey.c describes the JSON. */
 #include "config.h"
-#include "survey.h"
+#include "pacemaker.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -245,7 +245,7 @@ static void followers_add(json *list, const struct cib *cib)
 	free(all);
 }
 
-json *survey_pacemaker(const struct cib *cib)
+json *facts_of_pacemaker(const struct cib *cib)
 {
 	json *to = json_object_new_object(), *nodes = json_object_new_array();
 	json *addresses = json_object_new_array(), *cotdb = NULL;

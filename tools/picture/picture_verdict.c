@@ -13,6 +13,7 @@
 #include "picture.h"
 
 #include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include "lib/shell_word.h"
 #include "lib/text.h"
