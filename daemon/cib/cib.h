@@ -125,9 +125,13 @@ uint64_t cib_timeout_ms(const char *value, uint64_t dflt_ms);
 /* The options about fencing have two names: fencing-NAME counts before stonith-NAME from Pacemaker
  * 3.0.2 on, and is not known before that. name: "enabled", "action", "timeout", "watchdog-timeout"
  */
+#define CIB_FENCING_NAME_SIZE 32
 struct cib_fencing_option {
 	const char *text;		 /* that counts, or NULL */
 	const char *new_text, *old_text; /* what each name has */
+	/* name: the one to show and to set, which is the old one unless the new one counts */
+	char name[CIB_FENCING_NAME_SIZE], new_name[CIB_FENCING_NAME_SIZE],
+	    old_name[CIB_FENCING_NAME_SIZE];
 };
 struct cib_fencing_option cib_fencing_option(const struct cib *cib, const char *name);
 /* Whether Pacemaker is of this version or a later one, by what the node noted that decides. Without that the newest

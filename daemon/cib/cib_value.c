@@ -163,13 +163,15 @@ bool cib_is_pacemaker(const struct cib *cib, unsigned int major, unsigned int mi
 struct cib_fencing_option cib_fencing_option(const struct cib *cib, const char *name)
 {
 	struct cib_fencing_option o;
-	char full[64];
+	bool is_new;
 
-	(void)snprintf(full, sizeof(full), "fencing-%s", name);
-	o.new_text = cib_property(cib, full);
-	(void)snprintf(full, sizeof(full), "stonith-%s", name);
-	o.old_text = cib_property(cib, full);
-	o.text = o.new_text != NULL && cib_is_pacemaker(cib, 3, 0, 2) ? o.new_text : o.old_text;
+	(void)snprintf(o.new_name, sizeof(o.new_name), "fencing-%s", name);
+	(void)snprintf(o.old_name, sizeof(o.old_name), "stonith-%s", name);
+	o.new_text = cib_property(cib, o.new_name);
+	o.old_text = cib_property(cib, o.old_name);
+	is_new = o.new_text != NULL && cib_is_pacemaker(cib, 3, 0, 2);
+	o.text = is_new ? o.new_text : o.old_text;
+	memcpy(o.name, is_new ? o.new_name : o.old_name, sizeof(o.name));
 	return o;
 }
 

@@ -92,6 +92,7 @@ static bool status_is_empty(const xmlNode *status)
 
 uint16_t cib_cluster_vetoes(const struct cib *cib)
 {
+	const struct cib_fencing_option enabled = cib_fencing_option(cib, "enabled");
 	uint16_t vetoes = resources_vetoes(cib);
 
 	if (!cib_is_fencing_enabled(cib))
@@ -99,8 +100,8 @@ uint16_t cib_cluster_vetoes(const struct cib *cib)
 	if (cib_is_true(cib_property(cib, "maintenance-mode"), false))
 		vetoes |= VETO_BIT(VETO_MAINTENANCE);
 	if (property_may_be(cib, "maintenance-mode", true) ||
-	    property_may_be(cib, "stonith-enabled", false) ||
-	    property_may_be(cib, "fencing-enabled", false))
+	    property_may_be(cib, enabled.old_name, false) ||
+	    property_may_be(cib, enabled.new_name, false))
 		vetoes |= VETO_BIT(VETO_RULE);
 	if (status_is_empty(cib_status(cib)))
 		vetoes |= VETO_BIT(VETO_STARTING);

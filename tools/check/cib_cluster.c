@@ -179,21 +179,19 @@ static void check_fencing_names(const struct check *c)
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
 		struct cib_fencing_option o = cib_fencing_option(c->cib, names[i]);
 		struct cib_value open = { .text = NULL };
-		char full[64];
+		const char *const both[] = { o.new_name, o.old_name };
 
 		if (is_fencing_option_split(names[i], o.new_text, o.old_text))
-			cib_findings_add(c->f, CIB_RULE_FENCING_NAMES, 0,
-					 "fencing-%s=%.64s and stonith-%s=%.64s", names[i],
-					 o.new_text, names[i], o.old_text);
+			cib_findings_add(c->f, CIB_RULE_FENCING_NAMES, 0, "%s=%.64s and %s=%.64s",
+					 o.new_name, o.new_text, o.old_name, o.old_text);
 		for (size_t k = 0; k < 2 && open.open_set == NULL; k++) {
-			(void)snprintf(full, sizeof(full), "%s-%s", k == 0 ? "fencing" : "stonith",
-				       names[i]);
-			(void)cib_value_find(c->cib->properties, c->cib->n_properties, full, &about,
-					     &open);
+			(void)cib_value_find(c->cib->properties, c->cib->n_properties, both[k],
+					     &about, &open);
+			if (open.open_set != NULL)
+				cib_findings_add(c->f, CIB_RULE_OPEN_SETTING, 0,
+						 "%s, in the attribute set %s", both[k],
+						 open.open_set);
 		}
-		if (open.open_set != NULL)
-			cib_findings_add(c->f, CIB_RULE_OPEN_SETTING, 0,
-					 "%s, in the attribute set %s", full, open.open_set);
 	}
 }
 
@@ -202,12 +200,11 @@ static void check_fencing_names(const struct check *c)
 static void cure_fencing_disabled(const struct check *c)
 {
 	struct cib_fencing_option o = cib_fencing_option(c->cib, "enabled");
-	const char *prefix = o.text == o.new_text ? "fencing" : "stonith";
 
 	cib_findings_cure(c->f,
 			  "configure a fencing device, then: crm configure property "
-			  "%s-enabled=true; with pcs: pcs property set %s-enabled=true",
-			  prefix, prefix);
+			  "%1$s=true; with pcs: pcs property set %1$s=true",
+			  o.name);
 }
 
 static void cure_device_stopped(const struct check *c)

@@ -126,7 +126,7 @@ static bool has_node_without_device(const struct cib *cib, const struct cib_coro
 static struct fencing_time slowest_find(const struct cib *cib, const struct cib_corosync *corosync,
 					const struct sbd_conf *sbd)
 {
-	struct fencing_time slowest = { .wait_name = "stonith-watchdog-timeout" };
+	struct fencing_time slowest = { .wait_name = "the wait for the watchdog" };
 
 	if (has_node_without_device(cib, corosync))
 		slowest.wait_ms = check_watchdog_wait_ms(cib, sbd);

@@ -59,9 +59,7 @@ static void property_advise(const struct cib *cib, const char *name, uint64_t ms
 	const struct cib_fencing_option o = cib_fencing_option(cib, name);
 	char pair[80];
 
-	(void)snprintf(pair, sizeof(pair), "%s-%s=%" PRIu64 "s",
-		       o.text != NULL && o.text == o.new_text ? "fencing" : "stonith", name,
-		       (ms + 999) / 1000);
+	(void)snprintf(pair, sizeof(pair), "%s=%" PRIu64 "s", o.name, (ms + 999) / 1000);
 	cib_findings_cure(f, "crm configure property %s; with pcs: pcs property set %s", pair,
 			  pair);
 }
@@ -91,8 +89,8 @@ static uint64_t least_wait_s(const struct cib_corosync *corosync, const struct s
 
 /* sbd 1.5 distrusts a quorum device that may be slower than the watchdog, and so resets the node
  * (sbd_cpg_membership_health_update()) */
-static void device_check(const struct cib_corosync *corosync, const struct sbd_conf *sbd,
-			 struct cib_findings *f)
+static void device_check(const struct cib *cib, const struct cib_corosync *corosync,
+			 const struct sbd_conf *sbd, struct cib_findings *f)
 {
 	const unsigned int sync_s = device_sync_s(corosync);
 
@@ -102,8 +100,9 @@ static void device_check(const struct cib_corosync *corosync, const struct sbd_c
 			 VARIABLE "%u is not above the quorum device's sync_timeout of %u s",
 			 sbd->watchdog_s, sync_s);
 	cib_findings_cure(f,
-			  "first set stonith-watchdog-timeout to %" PRIu64 " s; then set " VARIABLE
+			  "first set %s to %" PRIu64 " s; then set " VARIABLE
 			  "%u in SBD's file on each node, and restart its cluster services",
+			  cib_fencing_option(cib, "watchdog-timeout").name,
 			  least_wait_s(corosync, sbd, sync_s + DEVICE_MARGIN_S),
 			  sync_s + DEVICE_MARGIN_S);
 }
@@ -112,7 +111,7 @@ static void device_check(const struct cib_corosync *corosync, const struct sbd_c
 static uint64_t wait_check(const struct cib *cib, const struct cib_corosync *corosync,
 			   const struct sbd_conf *sbd, struct cib_findings *f)
 {
-	const char *text = cib_fencing_option(cib, "watchdog-timeout").text;
+	const struct cib_fencing_option o = cib_fencing_option(cib, "watchdog-timeout");
 	const uint64_t wait_ms = check_watchdog_wait_ms(cib, sbd);
 	const uint64_t least_ms = 1000 * least_wait_s(corosync, sbd, sbd->watchdog_s);
 
@@ -120,13 +119,13 @@ static uint64_t wait_check(const struct cib *cib, const struct cib_corosync *cor
 		return wait_ms;
 	if (wait_ms == 0)
 		cib_findings_add(f, CIB_RULE_WATCHDOG_TIMEOUT, corosync->own_nodeid,
-				 "stonith-watchdog-timeout=%.32s turns this fencing off, because "
+				 "%s=%.32s turns this fencing off, because "
 				 "%s sets no SBD_WATCHDOG_TIMEOUT",
-				 text, sbd->path);
+				 o.name, o.text, sbd->path);
 	else if (wait_ms < 2000 * (uint64_t)sbd->watchdog_s)
 		cib_findings_add(f, CIB_RULE_WATCHDOG_TIMEOUT, corosync->own_nodeid,
-				 "stonith-watchdog-timeout=%.32s is less than twice " VARIABLE "%u",
-				 text, sbd->watchdog_s);
+				 "%s=%.32s is less than twice " VARIABLE "%u", o.name, o.text,
+				 sbd->watchdog_s);
 	else
 		cib_findings_add(f, CIB_RULE_WATCHDOG_TIMEOUT, corosync->own_nodeid,
 				 "Pacemaker waits %" PRIu64 " s, but with " VARIABLE
@@ -145,8 +144,9 @@ static void request_check(const struct cib *cib, uint64_t wait_ms, struct cib_fi
 	if (cib_fence_timeout_ms(cib) >= request_ms)
 		return;
 	cib_findings_add(f, CIB_RULE_WATCHDOG_TIMEOUT, 0,
-			 "stonith-timeout is %" PRIu64 " s, but a fencing needs %" PRIu64 " s",
-			 cib_fence_timeout_ms(cib) / 1000, (request_ms + 999) / 1000);
+			 "%s is %" PRIu64 " s, but a fencing needs %" PRIu64 " s",
+			 cib_fencing_option(cib, "timeout").name, cib_fence_timeout_ms(cib) / 1000,
+			 (request_ms + 999) / 1000);
 	property_advise(cib, "timeout", request_ms, f);
 }
 
@@ -206,7 +206,7 @@ void check_watchdog(const struct cib *cib, const struct cib_corosync *corosync,
 		cib_findings_add(f, CIB_RULE_WATCHDOG_TWO_NODE, 0, "%s", "");
 	if (sbd != NULL && use != WATCHDOG_UNUSED &&
 	    settings_check(sbd, use, corosync->own_nodeid, f)) {
-		device_check(corosync, sbd, f);
+		device_check(cib, corosync, sbd, f);
 		wait_ms = wait_check(cib, corosync, sbd, f);
 	}
 	request_check(cib, wait_ms, f);

@@ -170,10 +170,8 @@ void cluster_properties_check(struct setup *s)
 	const struct cib_primitive *stopped = cib_fencing_device(s->cib, true);
 
 	if (!cib_is_fencing_enabled(s->cib))
-		setup_refuse(s, "fencing is off; set %s-enabled=true (configure.md, \"Fencing\")",
-			     enabled.new_text != NULL && enabled.text == enabled.new_text
-				 ? "fencing"
-				 : "stonith");
+		setup_refuse(s, "fencing is off; set %s=true (configure.md, \"Fencing\")",
+			     enabled.name);
 	if (!cib_has_fencing_device(s->cib) && stopped != NULL)
 		setup_refuse(s, "the fencing device %s is stopped; start it", stopped->id);
 	else if (!cib_has_fencing_device(s->cib))

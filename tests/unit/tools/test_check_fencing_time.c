@@ -90,7 +90,7 @@ static void test_recipes_of_the_manual(void **state)
 				   PAIR("devices", "/dev/20") PAIR("pcmk_delay_base", "fs1:10s")));
 	EXPECT(NULL, .token_ms = 3650, .properties = WATCHDOG("30s"), .nodes = THIRD,
 	       .resources = DLM);
-	EXPECT("82 s (corosync 12 s, stonith-watchdog-timeout 70 s), but macOS waits 45 s and "
+	EXPECT("82 s (corosync 12 s, the wait for the watchdog 70 s), but macOS waits 45 s and "
 	       "Windows 60 s",
 	       .properties = WATCHDOG("70s"), .device_timeout_ms = 10000);
 }
