@@ -94,6 +94,18 @@ int samba_opens_parse(struct slice data, struct samba_entries *opens)
 	return -EBADMSG;
 }
 
+/* Samba drops a file's data with its last open, before it releases the lock (share_mode_data_store(),
+ * source3/locking/share_mode_lock.c). So if only the data is found, the opens are in a place that we do not know. */
+int samba_share_modes_parse(uint32_t flags, struct slice record, struct samba_lock *lock,
+			    struct samba_entries *opens)
+{
+	if (samba_lock_parse(flags, record, lock) != 0 || samba_opens_parse(lock->data, opens) != 0)
+		return -EBADMSG;
+	if (lock->data.len > 0 && opens->rest.left == 0 && lock->exclusive.pid == 0)
+		return -EBADMSG;
+	return 0;
+}
+
 /* ---- brlock.tdb ---- */
 
 /* A record is an array of lock_struct (source3/include/locking.h), as it is in memory. Samba 4.25 adds the last member,
@@ -186,4 +198,18 @@ bool samba_channel_next(struct cursor *record, struct samba_channel *channel)
 			return true;
 	}
 	return false;
+}
+
+/* Like a lock, the record begins with its waiters, and may have nothing else. Samba 4.17 stores a session without a
+ * channel for a moment while it ends (smbXsrv_session_remove_channel()), so callers have to try again. */
+int samba_session_check(struct slice record)
+{
+	struct cursor in = cursor_of(record.p, record.len);
+	struct samba_channel channel;
+	uint32_t n_waiters;
+
+	if (!cursor_le32(&in, &n_waiters) && in.left == (uint64_t)n_waiters * SAMBA_WAITER_BYTES)
+		return 0;
+	in = cursor_of(record.p, record.len);
+	return samba_channel_next(&in, &channel) ? 0 : -EBADMSG;
 }

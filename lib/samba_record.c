@@ -25,7 +25,6 @@
 #include "protocol.h"
 
 #define SERVER_ID_BYTES 24U
-#define WAITER_BYTES	(SERVER_ID_BYTES + 8U)
 #define FIXED_BYTES_MAX 256U
 
 bool samba_holder_next(struct cursor *shared, struct samba_process *p)
@@ -64,7 +63,7 @@ int samba_lock_parse(uint32_t flags, struct slice record, struct samba_lock *loc
 	*lock = (struct samba_lock){ 0 };
 	if ((flags & CTDB_RECORD_PERSISTENT_PROGRESS) != 0 && cursor_skip(&in, SERVER_ID_BYTES))
 		return -EBADMSG;
-	if (list_read(&in, WAITER_BYTES, &lock->waiters))
+	if (list_read(&in, SAMBA_WAITER_BYTES, &lock->waiters))
 		return -EBADMSG;
 	if (in.left == 0) /* only waiters */
 		return 0;
@@ -134,4 +133,26 @@ uint64_t samba_file_inode(struct slice key)
 	uint64_t inode;
 
 	return cursor_skip(&in, 8) || cursor_u64(&in, &inode) ? 0 : inode;
+}
+
+/* source3/lib/dbwrap/dbwrap_ctdb.c */
+bool samba_key_is_marker(struct slice key)
+{
+	static const char marker[] = "DBWRAP_PERSISTENT_MIGRATION_MARKER";
+
+	return slice_equal(key, slice_of(marker, sizeof(marker)));
+}
+
+/* regdb_store_keys_internal2(), source3/registry/reg_backend_db.c */
+bool samba_subkeys_are_valid(struct slice record)
+{
+	struct cursor in = cursor_of(record.p, record.len);
+	uint32_t n;
+
+	if (cursor_le32(&in, &n))
+		return false;
+	for (; n > 0; n--)
+		if (cursor_skip(&in, strnlen((const char *)in.p, in.left) + 1))
+			return false;
+	return in.left == 0;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* samba_record.h: what Samba 4.17 to 4.25 keep in g_lock.tdb and locking.tdb. All results are lent by the record. */
+/* samba_record.h: what Samba 4.17 to 4.25 keep in g_lock.tdb, locking.tdb and registry.tdb. The record lends all results. */
 #ifndef COTDB_SAMBA_RECORD_H
 #define COTDB_SAMBA_RECORD_H
 
@@ -7,6 +7,7 @@
 #include "lib/cursor.h"
 
 #define SAMBA_FILE_ID_BYTES 24U
+#define SAMBA_WAITER_BYTES  32U
 
 struct samba_process {
 	int32_t pid; /* 0: none */
@@ -47,5 +48,9 @@ int samba_file_search(struct slice bytes, size_t within, struct samba_file *file
 bool samba_transaction_key(struct slice key, uint32_t *db_id);
 /* The inode number in a key of locking.tdb */
 uint64_t samba_file_inode(struct slice key);
+/* Whether the record is one that Samba 4.25 adds to a database with persistent records, and that holds no lock */
+bool samba_key_is_marker(struct slice key);
+/* Whether a record of registry.tdb is a list of subkeys: a u32 that counts them, then each name with its NUL */
+bool samba_subkeys_are_valid(struct slice record);
 
 #endif

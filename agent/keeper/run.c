@@ -160,11 +160,22 @@ static void preload_request(const char *modules)
 	free(list);
 }
 
+/* smbd does not need this, but several that start together with a new version may take longer without it */
+static void claim_prepare(const struct keeper_options *o)
+{
+	const int rc = smbd_version_prepare(o->socket, o->version);
+
+	if (rc == -EBADMSG || rc == -ENOTSUP)
+		keeper_log("Samba's record of its version has an unknown format, and is left to "
+			   "smbd | version=%s",
+			   o->version);
+}
+
 /* The child prepares the claim, so that the start's timeout and a stop cover that wait. If it fails, smbd tries alone. */
 static void daemon_exec(const struct keeper *k, int which, char *const *argv)
 {
 	if (which == KEEPER_SMBD)
-		(void)smbd_version_prepare(k->o->socket, k->o->version);
+		claim_prepare(k->o);
 	if (which == KEEPER_SMBD && k->o->socket != NULL)
 		(void)setenv(PRELOAD_SOCKET, k->o->socket, 1);
 	if (which != KEEPER_DCERPCD)

@@ -27,8 +27,9 @@ int smbd_version_differs(const char *socket, const char *own, char *text, size_t
  * source3/lib/g_lock.c). Several that change the version at once also refuse each other. After this call they only have
  * to share the lock. They still compare the version while they hold it, so two versions cannot run together.
  *
- * 0: the record has this version; -EBUSY: a holder lives; or another -errno. Like smbd, it waits for as long as a
- * process of this node has the record's chain locked.
+ * 0: the record has this version; -EBUSY: a holder lives; -EBADMSG: the record has an unknown format; -ENOTSUP: there is
+ * none yet, and this version's format is not known; or another -errno. Like smbd, it waits for as long as a process of this
+ * node has the record's chain locked.
  */
 int smbd_version_prepare(const char *socket, const char *own);
 

@@ -32,6 +32,8 @@ static void entries_try(struct slice data)
 		while (entries.rest.left > 0)
 			if (!samba_range_next(&entries, &range))
 				abort();
+	(void)samba_session_check(data);
+	(void)samba_subkeys_are_valid(data);
 	while (samba_channel_next(&record, &channel))
 		if (channel.server[0] == '\0' || channel.client[0] == '\0')
 			abort();

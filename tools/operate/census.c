@@ -133,7 +133,7 @@ static int opens_count(void *census, struct slice key, uint32_t flags, struct sl
 	struct samba_lock lock;
 	bool is_cacheable;
 
-	if (samba_lock_parse(flags, data, &lock) != 0 || samba_opens_parse(lock.data, &opens) != 0)
+	if (samba_share_modes_parse(flags, data, &lock, &opens) != 0)
 		return -EBADMSG;
 	is_cacheable = has_one_cacher(opens);
 	while (samba_open_next(&opens, &open)) {
@@ -195,15 +195,11 @@ struct visitor {
 	void *arg;
 };
 
-/* Samba 4.25 adds this record to a database with persistent records (source3/lib/dbwrap/dbwrap_ctdb.c). */
 static int marker_skip(void *visitor, struct slice key, uint32_t flags, struct slice data)
 {
-	static const char marker[] = "DBWRAP_PERSISTENT_MIGRATION_MARKER";
 	const struct visitor *v = visitor;
 
-	return slice_equal(key, slice_of(marker, sizeof(marker)))
-		   ? 0
-		   : v->visit(v->arg, key, flags, data);
+	return samba_key_is_marker(key) ? 0 : v->visit(v->arg, key, flags, data);
 }
 
 bool database_read(const struct tool *t, json *status, const char *name, uint32_t pnn,

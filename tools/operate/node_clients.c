@@ -97,7 +97,7 @@ static int opens_note(void *clients, struct slice key, uint32_t flags, struct sl
 	struct samba_lock lock;
 
 	(void)key;
-	if (samba_lock_parse(flags, data, &lock) != 0 || samba_opens_parse(lock.data, &opens) != 0)
+	if (samba_share_modes_parse(flags, data, &lock, &opens) != 0)
 		return -EBADMSG;
 	while (samba_waiter_next(&lock.waiters, &waiter))
 		if ((client = client_examined(clients, &waiter)) != NULL)
@@ -124,6 +124,7 @@ static int locks_note(void *clients, struct slice key, uint32_t flags, struct sl
 	return 0;
 }
 
+/* With --gentle, a client that is not kept may be known only by its session. Otherwise that just adds the addresses. */
 static int channels_note(void *clients, struct slice key, uint32_t flags, struct slice data)
 {
 	struct cursor record = cursor_of(data.p, data.len);
@@ -138,7 +139,7 @@ static int channels_note(void *clients, struct slice key, uint32_t flags, struct
 		    !client->is_kept &&
 		    client->channel.process.unique_id == channel.process.unique_id)
 			client->channel = channel;
-	return 0;
+	return is_gentle(c->o) ? samba_session_check(data) : 0;
 }
 
 /* ---- the engine of that node ---- */

@@ -21,7 +21,7 @@
 #include <stdlib.h>
 #include <tdb.h>
 #include "lib/cotdb.h"
-#include "lib/cursor.h"
+#include "lib/samba_record.h"
 
 #define SHARES "HKLM\\SOFTWARE\\SAMBA\\SMBCONF"
 #define VALUES "SAMBA_REGVAL\\" SHARES
@@ -139,10 +139,11 @@ static int settings_add(struct list *to, struct slice record, const struct regis
 			bool is_live)
 {
 	struct cursor c = cursor_of(record.p, record.len);
+	uint32_t n = 0;
 
-	if (record.len > 0 && cursor_skip(&c, sizeof(uint32_t)))
+	if (record.len > 0 && cursor_le32(&c, &n))
 		return -EBADMSG;
-	while (c.left > 0) {
+	for (; n > 0; n--) {
 		const char *name = (const char *)c.p;
 		uint32_t len;
 
@@ -155,7 +156,7 @@ static int settings_add(struct list *to, struct slice record, const struct regis
 		(void)fwrite(name, (size_t)((const char *)c.p - name), 1, to->out);
 		to->n++;
 	}
-	return 0;
+	return c.left == 0 ? 0 : -EBADMSG;
 }
 
 struct merge {
@@ -211,7 +212,8 @@ static int shares_merge(struct merge *m, const struct made *made, size_t n)
 	struct cursor c = cursor_of(names, len);
 
 	list_begin(&m->shares);
-	if (error == 0 && cursor_le32(&c, &m->shares.n))
+	if (error == 0 &&
+	    (!samba_subkeys_are_valid(slice_of(names, len)) || cursor_le32(&c, &m->shares.n)))
 		error = -EBADMSG;
 	if (error == 0)
 		(void)fwrite(c.p, c.left, 1, m->shares.out);
@@ -237,6 +239,10 @@ static int commit(struct setup *s, const struct made *made, size_t n)
 	cotdb_close(h);
 	if (error == 0)
 		return 0;
+	if (error == -EBADMSG)
+		return tool_fail(s->t, TOOL_EXIT_FAILED,
+				 "cannot write the shares: a record of registry.tdb has an unknown "
+				 "format; make them with net conf");
 	return tool_fail(s->t, error == -ETIMEDOUT ? TOOL_EXIT_TIMEOUT : TOOL_EXIT_FAILED,
 			 "cannot write the shares into the registry: %s; run this command again",
 			 error == -ESTALE ? "one has just been added or deleted"

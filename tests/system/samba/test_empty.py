@@ -77,6 +77,20 @@ def contended(c, name, *nodes):
         rival.result()
 
 
+def check_unknown_records(c):
+    """node1 has no client left, but a record that it cannot read might show one"""
+    def unknown(code):
+        return cotdb(c, 1, "addresses empty --gentle --grace 1s --yes", code)["emptied"]["unknown"]
+
+    c.wait("the last session has ended", lambda: smbd.USER not in c.sh(1, "smbstatus -b"), 20)
+    assert unknown(0) is None
+    for database in "smbXsrv_session_global.tdb", "brlock.tdb", "locking.tdb":       # each is read before the previous
+        c.writekey(1, database, "k" * 24, "of a later Samba")
+        assert unknown(1) == f"cannot read {database}: a record has an unknown format"
+    assert "unknown format" in cotdb(c, 1, f"addresses remove {IPV4} --dry-run")["clients"]["unknown"]
+    assert "a record of locking.tdb has an unknown format" in " ".join(cotdb(c, 1, "top --timeout=30s")["notes"])
+
+
 def test_only_clients_that_lose_nothing_are_ended(cluster):
     c = begin(3)
     free = Holder(c, SECOND, has_file=False), browser(c)
@@ -104,6 +118,10 @@ def test_only_clients_that_lose_nothing_are_ended(cluster):
     assert left(report["emptied"]) == [([], 0, False)] and report["emptied"]["left"][0]["uses_node_address"]
     said = c.output(1, "cotdb addresses empty --gentle --grace 1s --yes 2>&1", [1])
     assert f"at the node's own address {c.address(1)} " in said and "close" not in said, said
+
+    for client in direct, waiting:
+        client.smb.socket.close()
+    check_unknown_records(c)
 
 
 @pytest.mark.long

@@ -95,6 +95,7 @@ def check_locks(c):
         assert c.sh(2, f"cat /proc/{found['holders'][0]['pid']}/comm") == "net\n"
         found = c.wait("a file has a waiter", lambda: lock("path", "locked"), 5)
         assert [(p["node"], p["users"]) for p in found["waiters"]] == [(c.name(2), ["smbuser"])]
+        assert "unknown format" not in " ".join(report(c)["notes"])
         print(c.sh(1, "cotdb top --once"))
     assert waiter.wait(60) == 0
 

@@ -192,6 +192,55 @@ static void test_opens_of_each_release(void **state)
 	}
 }
 
+/* As before Samba 4.12, which had the opens inside the file's data */
+static void test_opens_in_another_place(void **state)
+{
+	const struct slice record = record_of(200, "/fs");
+	struct samba_entries opens;
+	struct samba_lock lock;
+
+	(void)state;
+	/* its holder is closing the last one */
+	assert_int_equal(samba_share_modes_parse(0, record, &lock, &opens), 0);
+	memset(buffer + 4 + SAMBA_WAITER_BYTES, 0, 8); /* the holder's pid */
+	assert_int_equal(samba_share_modes_parse(0, record, &lock, &opens), -EBADMSG);
+	/* without the data, nobody has the file open */
+	assert_int_equal(
+	    samba_share_modes_parse(0, slice_of(buffer, record.len - lock.data.len), &lock, &opens),
+	    0);
+}
+
+static void test_sessions(void **state)
+{
+	(void)state;
+	for (size_t gap = 16; gap <= 24; gap += 8) {
+		struct writer w = writer_of(buffer, sizeof(buffer));
+
+		writer_le32(&w, 1);
+		process_write(&w, 402);
+		writer_le64(&w, 7);
+		assert_int_equal(samba_session_check(slice_of(buffer, w.len)), 0);
+		writer_zero(&w, 100);
+		process_write(&w, 301);
+		writer_zero(&w, gap);
+		string_write(&w, "ipv4:192.0.2.1:445");
+		string_write(&w, "ipv4:192.0.2.9:50000");
+		assert_int_equal(samba_session_check(slice_of(buffer, w.len)),
+				 gap == 16 ? 0 : -EBADMSG);
+	}
+}
+
+static void test_subkeys(void **state)
+{
+	static const char list[] = "\2\0\0\0One\0Two\0";
+
+	(void)state;
+	for (size_t len = 0; len <= sizeof(list); len++)
+		assert_int_equal(samba_subkeys_are_valid(slice_of(list, len)),
+				 len == sizeof(list) - 1);
+	assert_true(samba_subkeys_are_valid(slice_of("\0\0\0", 4)));
+}
+
 static void test_ipv6_channel(void **state)
 {
 	struct writer w = writer_of(buffer, sizeof(buffer));
@@ -266,6 +315,9 @@ int main(void)
 		cmocka_unit_test(test_name_behind_a_shorter_record),
 		cmocka_unit_test(test_transaction_key),
 		cmocka_unit_test(test_opens_of_each_release),
+		cmocka_unit_test(test_opens_in_another_place),
+		cmocka_unit_test(test_sessions),
+		cmocka_unit_test(test_subkeys),
 		cmocka_unit_test(test_ipv6_channel),
 		cmocka_unit_test(test_watches),
 	};

@@ -296,6 +296,47 @@ static void test_plan_registry_listed_key(void **state)
 	}
 }
 
+static void expect_no_merge(const struct content *copy, const struct content *served,
+			    const char *why)
+{
+	struct plan p;
+
+	plan_make(&p, &(struct db_args){ .is_missing = true }, copy, served);
+	assert_non_null(p.refusal);
+	assert_non_null(strstr(p.refusal, why));
+	plan_free(&p);
+	plan_make(&p, &(struct db_args){ .is_missing = false }, copy, served);
+	assert_null(p.refusal);
+	plan_free(&p);
+}
+
+static void test_plan_registry_in_an_unknown_format(void **state)
+{
+	struct content_record a[] = { { slice_of("HKLM\\S", 7), slice_of("\0\0\0\0", 4) } };
+	struct content_record b[] = { { slice_of("HKLM", 5), slice_of("\1\0\0\0\1\0\0\0t", 10) } };
+
+	(void)state;
+	expect_no_merge(&(struct content){ "registry.tdb", .record = a, .n = 1 },
+			&(struct content){ "registry.tdb", .record = b, .n = 1 }, "unknown format");
+}
+
+static void test_plan_formats_differ(void **state)
+{
+	struct content_record a[] = { record("INFO/version", "4"), record("USER_al", "A") };
+	struct content_record b[] = { record("INFO/version", "5"), record("USER_bo", "B") };
+	struct content copy = { "passdb.tdb", .record = a, .n = 2 },
+		       served = { "passdb.tdb", .record = b, .n = 2 };
+	struct plan p;
+
+	(void)state;
+	expect_no_merge(&copy, &served, "another format");
+	a[0] = b[0];
+	plan_make(&p, &(struct db_args){ .is_missing = true }, &copy, &served);
+	assert_null(p.refusal);
+	assert_string_equal(step_of(&p, "USER_al"), "A");
+	plan_free(&p);
+}
+
 static struct content_record secret(const char *key, const char *value)
 {
 	return (struct content_record){ slice_of(key, strlen(key)),
@@ -360,6 +401,8 @@ int main(void)
 		cmocka_unit_test(test_plan_owner_gives_up_its_id),
 		cmocka_unit_test(test_plan_rid_of_a_group),
 		cmocka_unit_test(test_plan_registry_listed_key),
+		cmocka_unit_test(test_plan_registry_in_an_unknown_format),
+		cmocka_unit_test(test_plan_formats_differ),
 		cmocka_unit_test(test_plan_machine_account),
 	};
 

@@ -160,6 +160,21 @@ static void plan_order(struct plan *p)
 	}
 }
 
+/* Samba converts a database as a whole, by the version that it has noted there. It would misread merged records. */
+static bool formats_differ(enum db_kind kind, const struct content *copy,
+			   const struct content *served)
+{
+	for (size_t i = 0; i < copy->n && kind_is_known(kind); i++) {
+		const struct content_record *r = &copy->record[i];
+
+		if (meaning_role(kind, r->key) == ROLE_VERSION &&
+		    content_find(served, r->key) != NULL &&
+		    !slice_equal(content_value(served, r->key), r->value))
+			return true;
+	}
+	return false;
+}
+
 void plan_make(struct plan *p, const struct db_args *a, const struct content *copy,
 	       const struct content *served)
 {
@@ -169,12 +184,14 @@ void plan_make(struct plan *p, const struct db_args *a, const struct content *co
 	ids_agree = p->kind != KIND_AUTORID || ids_have_one_layout(copy, served);
 	if (!a->is_missing && a->only_n == 0)
 		plan_all(p, copy, served, ids_agree && !a->is_import);
-	else if (ids_agree)
-		plan_some(p, a, copy, served);
+	else if (!ids_agree)
+		p->refusal = "the ranges of idmap_autorid have other ids in the file than in the "
+			     "live database" RESTORE_ALL;
+	else if (formats_differ(p->kind, copy, served))
+		p->refusal = "Samba has written the file in another format than the live "
+			     "database" RESTORE_ALL;
 	else
-		p->refusal =
-		    "the ranges of idmap_autorid have other ids in the file than in the live "
-		    "database; restore all of it, without --missing and --only";
+		plan_some(p, a, copy, served);
 	if (p->kind == KIND_SECRETS && a->only_n == 0 && !a->is_import)
 		account_keep(p, copy, served);
 	plan_count(p, served);

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "array.h"
+#include "lib/samba_record.h"
 #include "tools/common/name.h"
 
 #define PATH_SIZE 4096U /* a longer key is not added to its parent's list */
@@ -152,7 +153,13 @@ static void list_write(struct merge *m, struct addition *a, size_t n)
 	own[a->path.len] = '\0';
 	now = content_value(m->into, slice_of(own, key_len));
 	n = missing_names_select(m, slice_of(own, key_len), a, n);
-	if (now.len < sizeof(count)) {
+	if (now.len > 0 && !samba_subkeys_are_valid(now)) {
+		m->plan->refusal =
+		    "a list of keys in the live registry has an unknown format" RESTORE_ALL;
+		free(own);
+		return;
+	}
+	if (now.len == 0) {
 		now = slice_of("\0\0\0", sizeof(count));
 	} else if (n == 0) {
 		free(own);

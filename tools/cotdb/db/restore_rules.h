@@ -5,6 +5,9 @@
 
 #include "restore_plan.h"
 
+/* The end of each refusal to merge */
+#define RESTORE_ALL "; restore all of it, without --missing and --only"
+
 /* The step is lent until the next call */
 struct plan_step *plan_add(struct plan *p, struct slice key, struct slice value);
 

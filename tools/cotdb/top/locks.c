@@ -34,6 +34,7 @@ struct search {
 	const struct node_answers *nodes;
 	struct cotdb *h;
 	size_t n_records;
+	bool has_unknown;   /* a record's format */
 	json *before, *now; /* locks, by their key and state */
 };
 
@@ -85,9 +86,12 @@ static void record_check(struct search *s, struct slice key, uint32_t flags, str
 	char state[3 * KEY_BYTES];
 	json *found;
 
-	if (samba_lock_parse(flags, data, &lock) != 0 ||
-	    slice_equal(key, slice_of(cleanupd, sizeof(cleanupd))))
+	if (samba_key_is_marker(key) || slice_equal(key, slice_of(cleanupd, sizeof(cleanupd))))
 		return;
+	if (samba_lock_parse(flags, data, &lock) != 0) {
+		s->has_unknown = true;
+		return;
+	}
 	waiters = lock.waiters;
 	if (!samba_waiter_next(&waiters, &first)) {
 		first = lock.exclusive;
@@ -154,7 +158,7 @@ static void processes_drop_dead(struct search *s, json *list)
 	}
 }
 
-/* Prints { "locks": [ ... ], "error": 0 }. Its memory goes with the process. */
+/* Prints { "locks": [ ... ], "error": 0, "has_unknown": false }. Its memory goes with the process. */
 static int search_run(const void *arg)
 {
 	struct search s = *(const struct search *)arg;
@@ -177,6 +181,7 @@ static int search_run(const void *arg)
 			break;
 	}
 	add_number(to, "error", (uint64_t)-rc);
+	add_bool(to, "has_unknown", s.has_unknown);
 	return puts(json_object_to_json_string(to)) < 0;
 }
 
@@ -247,6 +252,11 @@ void locks_report(struct top *t, json *waits, json *notes)
 			lock_report(t, lock, database[i]);
 			json_object_array_add(waits, json_object_get(lock));
 		}
+		if (field_bool(t->locks[i].found, "has_unknown", false))
+			list_add_text(
+			    notes,
+			    "Some locks are not shown: a record of %s has an unknown format.",
+			    database[i]);
 		if (error == E2BIG)
 			list_add_text(notes, "Only %u records of %s were searched for locks.",
 				      RECORDS_MAX, database[i]);
