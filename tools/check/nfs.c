@@ -450,8 +450,10 @@ static bool child_check(int (*work)(const void *), const struct search *s, unsig
 static void file_check(struct search *s, unsigned int timeout_ms, uint32_t nodeid,
 		       struct cib_findings *f)
 {
-	if (s->version == 0 && (s->version = nfs_version_find(timeout_ms)) == 0) {
-		s->version = NFS_VERSION_KNOWN;
+	if (s->version == 0)
+		s->version = nfs_version_find(timeout_ms);
+	if (s->version == 0 || s->version == NFS_VERSION_UNNAMED) {
+		s->version = s->version == 0 ? NFS_VERSION_KNOWN : NFS_VERSION_NEXT;
 		cib_findings_add(f, CIB_RULE_NFS_UNCHECKED, nodeid,
 				 "ganesha.nfsd -v prints no version on this node, so the file is "
 				 "read as Ganesha %u would",

@@ -36,7 +36,11 @@ struct nfs_conf {
 	uint64_t minor_versions;	       /* that the admin allows */
 };
 
-/* The major version of the ganesha.nfsd in PATH; 0: it cannot be run */
+/* Each known release prints its version in the same way, so one that does not is treated as the next after them */
+#define NFS_VERSION_UNNAMED 1000U
+#define NFS_VERSION_NEXT    (NFS_VERSION_KNOWN + 1U)
+
+/* The major version of the ganesha.nfsd in PATH, or NFS_VERSION_UNNAMED; 0: it cannot be run */
 unsigned int nfs_version_find(unsigned int timeout_ms);
 
 /* Both fill *c, which is the caller's until nfs_conf_free(), also after a refusal */

@@ -51,11 +51,10 @@ int main(int argc, char **argv)
 		return EXIT_USAGE;
 	}
 	if ((version = nfs_version_find(VERSION_TIMEOUT_MS)) == 0) {
-		fputs("ganesha.nfsd -v does not print a version; is NFS-Ganesha installed?\n",
-		      stderr);
+		fputs("ganesha.nfsd -v has failed; is NFS-Ganesha installed?\n", stderr);
 		return EXIT_FAILURE;
 	}
-	nfs_conf_read(&c, argv[1], version);
+	nfs_conf_read(&c, argv[1], version == NFS_VERSION_UNNAMED ? NFS_VERSION_NEXT : version);
 	text = nfs_conf_render(&c, argv[2], argv[3]);
 	running = argc == 5 ? running_read(&c, argv[4]) : NULL;
 	errors = nfs_judge_reload(&c, running);

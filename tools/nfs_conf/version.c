@@ -17,5 +17,7 @@ unsigned int nfs_version_find(unsigned int timeout_ms)
 	const unsigned long version = at != NULL ? strtoul(at + strlen(BEFORE), NULL, 10) : 0;
 
 	free(r.output);
-	return version < 1000 ? (unsigned int)version : 0;
+	if (version > 0 && version < NFS_VERSION_UNNAMED)
+		return (unsigned int)version;
+	return r.failure[0] == '\0' ? NFS_VERSION_UNNAMED : 0;
 }

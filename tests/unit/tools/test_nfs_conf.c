@@ -4,9 +4,12 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
+#include <unistd.h>
 #include <cmocka.h>
 #include "tools/common/text_list.h"
 #include "tools/nfs_conf/judge.h"
@@ -296,6 +299,42 @@ static void test_any_text(void **state)
 	}
 }
 
+static void test_versions(void **state)
+{
+	static const struct {
+		const char *script;
+		unsigned int version;
+	} rows[] = {
+		{ "echo 'NFS-Ganesha Release = V4.3'", 4 },
+		{ "echo 'NFS-Ganesha Release = V99.1'", 99 },
+		{ "echo 'NFS-Ganesha Release = V2031.4'", NFS_VERSION_UNNAMED },
+		{ "echo 'ganesha.nfsd 16.0'", NFS_VERSION_UNNAMED },
+		{ "exit 127", 0 },
+	};
+	char directory[] = "cotdb-ganesha-XXXXXX", path[64];
+	struct nfs_conf c;
+	char *text;
+
+	(void)state;
+	assert_non_null(mkdtemp(directory));
+	assert_int_equal(setenv("PATH", directory, 1), 0);
+	(void)snprintf(path, sizeof(path), "%s/ganesha.nfsd", directory);
+	for (size_t i = 0; i < COUNT(rows); i++) {
+		FILE *f = fopen(path, "w");
+
+		assert_non_null(f);
+		assert_true(fprintf(f, "#!/bin/sh\n%s\n", rows[i].script) > 0);
+		assert_int_equal(fclose(f) | chmod(path, 0700), 0);
+		assert_int_equal(nfs_version_find(60000), rows[i].version);
+	}
+	assert_int_equal(unlink(path) | rmdir(directory), 0);
+	text = render(&c, EXPORT("Later_Setting = 1;"), NFS_VERSION_NEXT);
+	assert_string_equal(c.refusal, "");
+	assert_non_null(strstr(text, "Later_Setting"));
+	nfs_conf_free(&c);
+	free(text);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -306,6 +345,7 @@ int main(void)
 		cmocka_unit_test(test_reload_refuses_only_new_errors),
 		cmocka_unit_test(test_time_is_linear),
 		cmocka_unit_test(test_any_text),
+		cmocka_unit_test(test_versions),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
