@@ -7,6 +7,7 @@
 #define COTDB_TDB_HEADER_H
 
 #include <pthread.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 #include "lib/slice.h"
@@ -42,6 +43,13 @@ static inline uint32_t tdb_word(const uint8_t *bytes, size_t offset)
 
 	memcpy(&v, bytes + offset, sizeof(v));
 	return v;
+}
+
+/* Whether the file has this format, and no feature of a later libtdb */
+static inline bool tdb_header_is_known(const uint8_t *header)
+{
+	return tdb_word(header, TDB_VERSION_OFFSET) == TDB_VERSION_NUMBER &&
+	       (tdb_word(header, TDB_FLAGS_OFFSET) & ~TDB_HAS_MUTEXES) == 0;
 }
 
 /* libtdb's hash of old, before it took lookup3; a file has one of the two for all keys */

@@ -16,6 +16,7 @@
 #include <errno.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include "daemon/common/log.h"
 #include "daemon/common/tdb_header.h"
 
 enum {
@@ -36,6 +37,7 @@ void store_freelist_unmap(struct store_freelist *f)
 /* The mapping stays, since its page faults cost more than the sort. libtdb never shortens an open file. */
 bool store_freelist_map(struct store_freelist *f, int fd)
 {
+	static bool has_warned;
 	struct stat st;
 	void *file;
 
@@ -49,7 +51,15 @@ bool store_freelist_map(struct store_freelist *f, int fd)
 		return false;
 	f->file = file;
 	f->file_bytes = (size_t)st.st_size;
-	return true;
+	if (tdb_header_is_known(file))
+		return true;
+	munmap(file, f->file_bytes);
+	f->file = NULL;
+	if (!has_warned)
+		log_warning("libtdb's files have an unknown format; volatile databases may become "
+			    "slow, and smbd may miss a byte-range lock of another node");
+	has_warned = true;
+	return false;
 }
 
 /* NULL: the end of the list, damage, or a part of the file that is newer than the mapping */

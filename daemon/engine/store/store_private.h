@@ -285,6 +285,7 @@ void store_freeze_db_closed(struct store *s, struct store_db *db);
 
 /* store_freelist.c. changed: a record was added or deleted, and its chain lock is still held */
 void store_freelist_changed(struct store_db *db);
+/* False: the file cannot be mapped, or has an unknown format */
 bool store_freelist_map(struct store_freelist *f, int fd);
 void store_freelist_unmap(struct store_freelist *f);
 

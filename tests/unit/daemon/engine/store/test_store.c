@@ -126,6 +126,27 @@ static void test_seqnum(void **state)
 	assert_int_equal(store_seqnum_raise(e, 77), -ENOENT);
 }
 
+/* With a feature that we do not know, the header's words may mean something else. libtdb has read them already. */
+static void test_seqnum_in_an_unknown_format(void **state)
+{
+	const uint32_t other[2] = { TDB_HAS_MUTEXES | 2U, 64 };
+	struct world *w = *state;
+	uint32_t words[2];
+	const char *path;
+	int fd;
+
+	assert_int_equal(store_db_enable_seqnum(&w->engine, DB), 0);
+	assert_int_equal(store_db_path(&w->engine, DB, &path), 0);
+	fd = open(path, O_RDWR | O_CLOEXEC);
+	assert_int_equal(pread(fd, words, sizeof(words), TDB_FLAGS_OFFSET), sizeof(words));
+	assert_int_equal(pwrite(fd, other, sizeof(other), TDB_FLAGS_OFFSET), sizeof(other));
+	assert_int_equal(store_seqnum_raise(&w->engine, DB), 0);
+	assert_int_equal(store_seqnum_raise(&w->engine, DB), 0);
+	assert_int_equal(pwrite(fd, words, sizeof(words), TDB_FLAGS_OFFSET), sizeof(words));
+	close(fd);
+	assert_int_equal(seqnum_of(w), 2);
+}
+
 static void test_records(void **state)
 {
 	static const char golden[] =
@@ -236,6 +257,7 @@ static int tests_run(void)
 	const struct CMUnitTest tests[] = {
 		WORLD_WITHOUT_WORKERS(test_files),
 		WORLD_WITHOUT_WORKERS(test_seqnum),
+		WORLD_WITHOUT_WORKERS(test_seqnum_in_an_unknown_format),
 		WORLD_WITHOUT_WORKERS(test_records),
 		WORLD_WITHOUT_WORKERS(test_ageing),
 	};
