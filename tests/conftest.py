@@ -5,6 +5,14 @@ import pytest
 pytest_plugins = ["selection"]
 
 
+@pytest.hookimpl(tryfirst=True)
+def pytest_runtest_makereport(call):
+    """A test for which this machine lacks a package, or another Debian, has not run."""
+    if call.excinfo and call.excinfo.typename in ("NotRun", "NoRoot"):
+        why = str(call.excinfo.value).splitlines()[-1]
+        call.excinfo = pytest.CallInfo.from_call(lambda: pytest.skip(why), call.when).excinfo
+
+
 @pytest.fixture
 def cluster():
     """cluster(3, "--no-pacemaker") starts a sandbox with these options of `tools/sandbox up`, and returns its

@@ -8,13 +8,22 @@ from typing import NoReturn
 HERE = os.path.dirname(os.path.realpath(__file__))
 SOURCE = os.path.dirname(os.path.dirname(HERE))
 SANDBOX = os.path.abspath(os.environ.get("SANDBOX_DIR") or "/tmp/cotdb-sandbox")
-SELF = ["/usr/bin/python3", "-ESB", HERE + "/main.py"]
+SELF = [sys.executable, "-ESB", HERE + "/main.py"]
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 MAX_NODES = 16
 STORAGE = 100               # the number of the machine "storage", which serves a filesystem and is not a node
 LOCK_FILE = "/clusterfs/.cotdb.lock"
 STORE = "/run/clusterfs"    # the host's directory in a node, where that is not /clusterfs itself
 TEST_CGROUP = "cotdb-test-"
+NOT_RUN = 77                # the exit code of a test that cannot run on this machine
+
+
+class NotRun(SystemExit):
+    """Ends a program for which this machine lacks something. Whoever raises it has printed why."""
+
+    def __init__(self, why: str) -> None:
+        super().__init__(why)
+        self.code = NOT_RUN
 
 
 def die(text: str) -> NoReturn:
@@ -31,6 +40,11 @@ def write(path, text, mode=None):
         f.write(text)
     if mode is not None:
         os.chmod(path, mode)
+
+
+def libexec(name: str) -> str:
+    """The path of a helper of Samba or CTDB, given as DIRECTORY/NAME. openSUSE's samba.spec puts them into libdir."""
+    return ("/usr/lib64/" if os.path.exists("/usr/lib64/" + name) else "/usr/libexec/") + name
 
 
 def cgroup_parent() -> str:

@@ -4,7 +4,7 @@ checkout (or $SANDBOX_BUILD), and its installation into the sandbox's own folder
 import fcntl, os, subprocess, sys
 
 import used
-from base import PATH, SANDBOX, SOURCE, die
+from base import NOT_RUN, PATH, SANDBOX, SOURCE, NotRun, die
 
 BUILD = os.path.abspath(os.environ.get("SANDBOX_BUILD") or SOURCE + "/build")
 # An installed tree to use instead of building (tests/run installs once for all its sandboxes)
@@ -13,12 +13,21 @@ CONFIGURE = ["--prefix=/usr", "--sysconfdir=/etc", "--localstatedir=/var", "--ru
              "CFLAGS=-O2 -g", *["--enable-fatal-warnings"] * ("CI" in os.environ)]
 
 
-def packages(*groups):
+def missing(*groups: str) -> str:
+    """Installs what is missing of these groups of packages, if it can. Otherwise it returns a line that names it."""
     for group in groups if "IN_DEBIAN_ROOT" not in os.environ else ():
         used.note("packages", group)
-    done = subprocess.run([SOURCE + "/tools/install-packages", *groups])
-    if done.returncode:
-        sys.exit(done.returncode)
+    done = subprocess.run([SOURCE + "/tools/install-packages", *groups], stderr=subprocess.PIPE, text=True)
+    if done.returncode not in (0, NOT_RUN):
+        sys.exit(done.stderr.rstrip())
+    return done.stderr.strip() if done.returncode else ""
+
+
+def packages(*groups: str) -> None:
+    """Ends the program unless these groups of packages can be had. A test then counts as not run."""
+    if why := missing(*groups):
+        print(why, file=sys.stderr)
+        raise NotRun(why)
 
 
 def owner(path):

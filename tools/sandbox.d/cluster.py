@@ -8,7 +8,7 @@ import xml.etree.ElementTree as ET
 import build, conf as configuration, daemon, filesystem, smbd
 from base import MAX_NODES, SANDBOX, SELF, STORAGE, cgroup_parent, die, enter, environment, find, folder, load_conf, \
     read, request, run_in, save_conf, until, write
-from install import own_programs_copy
+from install import own_programs_copy, sbin_links_make
 
 OVERLAYFS = 0x794C7630
 
@@ -158,7 +158,8 @@ def up(args):
         die("--filesystem does not work with --ipv6")
     if kind and os.path.isdir(fs) and os.listdir(fs):
         die(f"--filesystem keeps its data in {fs}, which is not empty (sandbox down ends an earlier sandbox)")
-    build.packages("sandbox", *["samba"] * with_samba, *([filesystem.KINDS[kind].packages] if kind else []))
+    build.packages("sandbox", *["build"] * (install and not build.READY), *["samba"] * with_samba,
+                   *([filesystem.KINDS[kind].packages] if kind else []))
     if persistent_handles and not smbd.has_persistent_handles():
         die("--persistent-handles: this Samba has none, they came with 4.25. "
             "`sudo tests/in-release trixie-backports` starts a shell in a Debian that has it")
@@ -174,6 +175,7 @@ def up(args):
                 cgroup=f"{cgroup_parent()}/cotdb-sandbox-{os.getpid()}", inst=None)
     save_conf(conf)
     own_programs_copy()
+    sbin_links_make()
     conf["inst"] = build.installed() if install else None
     begin = time.monotonic()
     # Pacemaker is online before the clone is configured: the daemon is waited for after that

@@ -16,7 +16,7 @@ def demo(args: list[str]) -> None:
         die("demo [--database | --samba [--no-tickles]] [--down]")
     options = ["3", "--bare", "--install"]
     if "--database" not in args:
-        build.packages("sandbox", "samba")
+        build.packages("sandbox", "samba", *([] if build.READY else ["build"]))
         options.append("--samba")
     if "--samba" in args and smbd.has_persistent_handles():
         options.append("--persistent-handles")

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Inside a node: process 1 of its pid namespace. It makes the node's root, starts corosync and
 what runs on it, reaps, and shuts down cleanly on SIGTERM. usr/bin/systemctl has it start what was stopped."""
-import contextlib, ctypes, os, signal, socket, sys, time
+import contextlib, ctypes, os, shutil, signal, socket, sys, time
 
 import disk, filesystem, used
 from base import PATH, SANDBOX, SOURCE, STORAGE, STORE, address, folder, host_name, ip, load_conf, read, \
@@ -73,6 +73,7 @@ def make_root(conf: dict, k: int) -> None:
 
 def spawn(path, *args):
     """Start a program with its output in /var/log/NAME.out."""
+    path = shutil.which(path, path=PATH) or path
     out = f"/var/log/{os.path.basename(path)}.out"
     env = {"PATH": PATH, "HOME": "/var/cache/sandbox-home", "LANG": "C.UTF-8", **PCMK_ENV}
     return os.posix_spawn(path, [path, *args], env, setsid=True, setsigmask=[],
@@ -121,7 +122,7 @@ def node_main(k):
 
     def start_corosync() -> None:
         if "corosync" not in running.values():
-            running[spawn("/usr/sbin/corosync", "-f")] = "corosync"
+            running[spawn("corosync", "-f")] = "corosync"
         limit = time.monotonic() + 20
         while "corosync" in running.values() and "@cmap" not in read("/proc/net/unix") and time.monotonic() < limit:
             time.sleep(0.02)
@@ -131,7 +132,7 @@ def node_main(k):
 
     def start_pacemaker() -> None:
         if "pacemakerd" not in running.values():
-            running[spawn("/usr/sbin/pacemakerd")] = "pacemakerd"
+            running[spawn("pacemakerd")] = "pacemakerd"
 
     def start_services() -> None:
         if k == STORAGE:

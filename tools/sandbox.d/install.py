@@ -11,6 +11,7 @@ from base import HERE, SANDBOX, SOURCE, die, find, folder, load_conf, read, requ
 NEWNS, REC, PRIVATE, READONLY = 0x20000, 16384, 1 << 18, 1      # sched.h, mount.h
 OPEN_TREE, MOVE_MOUNT = 428, 429                # system calls, the same on all architectures but alpha
 AT_FDCWD, CLONE_TREE, MOVE_EMPTY_PATH = -100, 1, 4
+LINKS = SANDBOX + "/links"                      # a layer of /usr; see sbin_links_make()
 libc = ctypes.CDLL(None, use_errno=True)
 
 
@@ -23,6 +24,15 @@ def own_programs_copy() -> None:
         write(copy, program.read_text(), 0o755)
 
 
+def sbin_links_make() -> None:
+    """Since Fedora 42, /usr/sbin is a link to bin (Fedora's wiki, "Changes/Unify bin and sbin"). A layer with the
+    directory sbin hides that link, so the nodes get a link for each program."""
+    if os.path.islink("/usr/sbin"):
+        os.makedirs(LINKS + "/sbin")
+        for name in os.listdir("/usr/sbin"):
+            os.symlink("../bin/" + name, f"{LINKS}/sbin/{name}")
+
+
 def installation(conf: dict, k: int) -> str:
     """The directory below which the cotdb of the k-th node is installed; empty if it has none."""
     own = folder(k) + "/installed"
@@ -32,7 +42,8 @@ def installation(conf: dict, k: int) -> str:
 def layers(conf: dict, k: int) -> str:
     """The layers of the k-th node's /usr, in the syntax of overlayfs."""
     inst = installation(conf, k)
-    return "lowerdir=" + ":".join([SANDBOX + "/usr", *([inst + "/usr"] if inst else []), "/usr"])
+    links = [LINKS] if os.path.isdir(LINKS) else []
+    return "lowerdir=" + ":".join([SANDBOX + "/usr", *([inst + "/usr"] if inst else []), *links, "/usr"])
 
 
 def call(what: str, result: int) -> int:

@@ -9,7 +9,7 @@
       --bare                  without the daemon (`sandbox daemon` starts it later)
       --no-pacemaker          corosync alone; the daemon is started directly (nobody fences)
       --install               have cotdb in the nodes although --bare is given
-      --samba                 and Debian's smbd and winbindd on it, with one share (with --bare:
+      --samba                 and the host's smbd and winbindd on it, with one share (with --bare:
                               only their configuration)
       --persistent-handles    with --samba: the share is continuously available. This needs Samba
                               4.25, as in `tests/in-release trixie-backports`
@@ -96,7 +96,7 @@ NODE or PEER. ceph-fuse mounts it from fstab before Pacemaker starts; with vfs_c
 
 SANDBOX_DIR (default /tmp/cotdb-sandbox) holds all state: several sandboxes with different
 SANDBOX_DIRs run side by side. SANDBOX_BUILD: the build directory (default build/ of the checkout).
-SANDBOX_INST: an installed tree to use instead of building. Missing Debian packages are installed.
+SANDBOX_INST: an installed tree to use instead of building. Missing packages are installed with apt, or named.
 """
 import os, sys
 

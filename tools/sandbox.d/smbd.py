@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Samba in the sandbox: smbd and winbindd, Debian's own and unchanged, one share on the cluster
+"""Samba in the sandbox: smbd and winbindd, the host's own and unchanged, one share on the cluster
 filesystem, one user. As a clone under Pacemaker (with a Filesystem below and addresses above), or
 started directly.
 
@@ -8,7 +8,9 @@ with no daemon at all: smb.conf turns the kernel's off, and what works then work
 filesystem each node has a mount of its own, so Samba keeps its defaults there."""
 from __future__ import annotations      # Debian 11 has Python 3.9
 
+import functools
 import os
+import re
 import shutil
 import subprocess
 
@@ -78,6 +80,13 @@ def has_persistent_handles() -> bool:
                                                    stdin=-3, stdout=-3, stderr=-3, timeout=60).returncode == 0
 
 
+@functools.cache
+def paths() -> dict[str, str]:
+    """The directories that this Samba was built with, such as LOCKDIR. Fedora and SUSE choose others than Debian."""
+    built = subprocess.check_output([shutil.which("smbd", path=PATH) or "smbd", "-b"], text=True, timeout=60)
+    return dict(re.findall(r"(?m)^ +(\w+): (/.*)", built))
+
+
 def write_client(folder):
     """A configuration for clients (-s FILE) that keeps everything in this folder; its path."""
     path = folder + "/smb-client.conf"
@@ -100,10 +109,12 @@ def conf_on(real: filesystem.Filesystem, persistent_handles: bool) -> str:
 def write_node(folder: str, persistent_handles: bool = False, local_opens: bool = False,
                real: filesystem.Filesystem | None = None, has_pacemaker: bool = True) -> None:
     """Files of one node before its first boot; folder: what is laid over its /."""
-    for sub in "etc/samba", "var/lib/samba/private", "var/cache/samba", "var/log/samba":
-        os.makedirs(folder + sub)
-    for sub in "etc/samba", "var/lib/samba", "var/cache/samba":
-        os.setxattr(folder + sub, "trusted.overlay.opaque", b"y")
+    own = ["/etc/samba", *(paths()[name] for name in ("STATEDIR", "CACHEDIR", "LOCKDIR", "PRIVATE_DIR"))]
+    for directory in own:
+        if not directory.startswith("/run/"):
+            os.makedirs(folder + directory, exist_ok=True)
+            os.setxattr(folder + directory, "trusted.overlay.opaque", b"y")
+    os.makedirs(folder + "var/log/samba")
     text = conf_on(real, persistent_handles) if real else SMB_CONF
     if not has_pacemaker:       # no address moves, and smbtorture has tests that need multichannel
         text = text.replace(NO_MULTICHANNEL, NO_MULTICHANNEL.replace("= no", "= yes"))

@@ -8,6 +8,7 @@ import pytest
 
 from fix_cases import Cases, online, standby
 from fix_reader import Checker
+from harness import base
 
 sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)) + "/../samba")
 from directory import DOMAIN, PASSWORD, REALM, Directory                        # noqa: E402
@@ -16,7 +17,7 @@ from verifying import LOGIN, account_write, configure, smbd, verify             
 CASES = Cases("verify")
 case = CASES.add
 MOVE = f"share --failover --yes --address {smbd.ADDRESSES[0]}"
-DCERPCD = "/usr/libexec/samba/samba-dcerpcd"
+DCERPCD = base.libexec("samba/samba-dcerpcd")
 
 
 class Verifier(Checker):

@@ -77,6 +77,9 @@ class Cluster:
         seconds = 600 if "--filesystem" in self.options else 200
         try:
             say(self.sandbox("up", str(self.n), *self.options, timeout=seconds).strip())
+        except base.NotRun as e:
+            print(e)
+            raise
         except (subprocess.TimeoutExpired, SystemExit) as e:
             if IS_OURS:
                 self.sandbox("down")    # nobody else would
@@ -99,6 +102,8 @@ class Cluster:
             except (OSError, SystemExit) as e:
                 sys.exit(f"sandbox {shlex.join(words)}: {e}")
         done = subprocess.run([TOOL, *words], stdin=-3, stdout=-1, stderr=-2, text=True, timeout=timeout)
+        if done.returncode == base.NOT_RUN and words[0] == "up":
+            raise base.NotRun(done.stdout.strip())
         if done.returncode:
             sys.exit(f"sandbox {shlex.join(words)}: {done.stdout}")
         return done.stdout

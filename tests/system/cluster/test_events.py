@@ -12,7 +12,7 @@ from backup import backup
 from harness import LOCK_FILE, base
 
 ADDRESS = "10.77.0.201"
-HELPER = "/usr/libexec/ctdb/ctdb_mutex_fcntl_helper"
+HELPER = base.libexec("ctdb/ctdb_mutex_fcntl_helper")
 LOCK = f"!/usr/bin/env LOGIN=plantedlock URL=https://me:planted-url@host {HELPER} {LOCK_FILE}"
 RESOURCES = f"""<resources>
   <primitive id="p_ip" class="ocf" provider="heartbeat" type="IPaddr2">

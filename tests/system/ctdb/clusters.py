@@ -13,7 +13,7 @@ import base, commands, daemon                                                   
 N = 3
 LIMIT_S = 8                             # of each command
 SLOW_S = {"healthy": 40, "away": 60}    # where ctdbd takes longer; where a node is to go or come back
-RECOVERY_HELPER = "/usr/libexec/ctdb/ctdb_recovery_helper"      # from 4.25 on no variable can name another
+RECOVERY_HELPER = base.libexec("ctdb/ctdb_recovery_helper")     # from 4.25 on no variable can name another
 HANG = "/run/ctdb/hang"         # where this file is, recovery ends when somebody removes it
 
 

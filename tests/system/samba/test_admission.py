@@ -103,7 +103,8 @@ def test_refusal_and_hang():
         wait_state(c, "connect", "ok", 1, 2)
         # smbd waits when it opens this module. It has to be a new one, because the others are in memory.
         for k in 1, 2:
-            c.sh(k, "cd /usr/lib/*/samba && cp -a vfs /run && mkfifo /run/vfs/stuck.so && mount --bind /run/vfs vfs")
+            c.sh(k, f"cd {smbd.paths()['MODULESDIR']} && cp -a vfs /run && mkfifo /run/vfs/stuck.so && "
+                    "mount --bind /run/vfs vfs")
             configure(c, k, "vfs objects = stuck")
         wait_problem(c, "connect-failed", "does not answer", 1, 2)
         expect_throughout(30, lambda: kept_off(c, 1) == kept_off(c, 2) == [])

@@ -12,6 +12,7 @@ from test_kept_setup import expect_obstacle
 
 @pytest.mark.long
 def test_message_names_nftables(cluster):
+    linux.build.packages("apt")
     apt = linux.qemu.apt_options(debian_root.OLDEST, os.environ["TMPDIR"])
     old, = glob.glob(linux.qemu.unpacked(["libnftables1"], apt=apt) + "/usr/lib/*/libnftables.so.1")
     c = begin(2)
