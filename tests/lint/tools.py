@@ -2,6 +2,7 @@
 """tools.py: the linters, which files each of them reads, and how it is called"""
 import os
 import re
+import shutil
 import subprocess
 
 HERE = os.path.dirname(os.path.realpath(__file__))
@@ -18,6 +19,9 @@ WRONG = ["nullPointerRedundantCheck", "ctunullpointer", "ctuuninitvar", "legacyU
          "unknownEvaluationOrder", "arrayIndexOutOfBoundsCond", "missingInclude"]
 # Names and abbreviations that codespell takes for other words
 NAMES = "2st,ans,fro,iif,lates,nd,whats"
+# Those of Debian 12. Others find and format otherwise.
+VERSIONS = {"clang-tidy": "14", "clang-format": "14", "cppcheck": "2.10", "flake8": "5.0", "mypy": "1.0",
+            "shellcheck": "0.9", "codespell": "2.2"}
 
 
 class Tool:
@@ -26,6 +30,18 @@ class Tool:
 
     def __init__(self, name, reads, before, after=(), parts=1):
         self.name, self.reads, self.before, self.after, self.parts = name, reads, before, after, parts
+
+    def obstacle(self):
+        """Why it cannot be used here, or None."""
+        if self.name not in VERSIONS:
+            return None
+        if not shutil.which(self.name):
+            return f"{self.name} is not installed"
+        said = subprocess.run([self.name, "--version"], stdout=subprocess.PIPE, text=True).stdout
+        version = next(iter(re.findall(r"\d+(?:\.\d+)+", said)), "unknown")
+        if f"{version}.".startswith(VERSIONS[self.name] + "."):
+            return None
+        return f"{self.name} has version {version}, not {VERSIONS[self.name]}"
 
     def commands(self, files):
         """One for each part; what stands together in the tree, and may be slow together, is dealt out."""

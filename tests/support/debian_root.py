@@ -93,6 +93,15 @@ def is_inside():
     return "IN_DEBIAN_ROOT" in os.environ
 
 
+def obstacle():
+    """Why there can be no root here, or None."""
+    if is_inside():
+        return "this is a Debian inside another one already, and there can be none in it"
+    if not host_release():
+        return "a Debian of another release needs a Debian host, for its apt and its mirror"
+    return "a Debian of another release needs root: it mounts file systems" if os.getuid() else None
+
+
 def other_release():
     """The release that this machine does not have."""
     return next(r for r in reversed(RELEASES) if r != host_release())
@@ -218,10 +227,8 @@ class DebianRoot:
         known = OLDEST, *RELEASES, BACKPORTS, UNSTABLE
         if release not in known:
             raise NoRoot(f"there is no Debian {release} for tests, but only {', '.join(known)}")
-        if is_inside():
-            raise NoRoot("this is a Debian inside another one already, and there can be none in it")
-        if os.getuid():
-            raise NoRoot("a Debian of another release needs root: it mounts file systems")
+        if why := obstacle():
+            raise NoRoot(why)
         self.release, self.groups, self.binds, self.layers = release, list(groups), binds, list(layers)
         self.packages = f"{CACHE}/packages-{stable(release)}"
         self.holder = None

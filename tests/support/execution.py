@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """execution.py: runs one test in a cgroup of its own, which counts its processor time and ends what it leaves behind.
-tests/README says what a test may rely on."""
+Without root there is only its process group. tests/README says what a test may rely on."""
 import contextlib
 import glob
 import os
@@ -89,25 +89,30 @@ def run(test, log: Path, interrupted: threading.Event, more: dict[str, str]) -> 
     limit_s = test.limit_s + int(more.get("SOAK_SECONDS", 0))
     used.write_text("")
     log.with_suffix(".xml").unlink(missing_ok=True)
-    cgroup, begin = Path(tempfile.mkdtemp(prefix=TEST_CGROUP, dir=cgroup_parent())), time.monotonic()
+    cgroup = None if os.getuid() else Path(tempfile.mkdtemp(prefix=TEST_CGROUP, dir=cgroup_parent()))
+    if cgroup:
+        argv = ["sh", "-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"', cgroup, *argv]
+    begin = time.monotonic()
     result = Result(test.name, FAILED, f"not done after {limit_s} s")
     with tempfile.TemporaryDirectory(prefix="cotdb-test-", ignore_cleanup_errors=True) as tmp, open(log, "w") as out:
         env = {**os.environ, **more, "TMPDIR": tmp, "SANDBOX_DIR": tmp + "/sandbox", "TESTS_USED": str(used),
                "PYTHONDONTWRITEBYTECODE": "1"}
-        process = subprocess.Popen(["sh", "-c", 'echo $$ >"$0/cgroup.procs" && exec "$@"', cgroup, *argv], cwd=SOURCE,
-                                   env=env, stdin=subprocess.DEVNULL, stdout=out, stderr=out, start_new_session=True)
+        process = subprocess.Popen(argv, cwd=SOURCE, env=env, stdin=subprocess.DEVNULL, stdout=out, stderr=out,
+                                   start_new_session=True)
         if (code := exit_wait(process, limit_s, interrupted)) is not None:
             result.outcome, result.why = outcome(code, report)
         lines = log.read_text(errors="replace").splitlines() or ["?"]
         result.why = result.why or {PASSED: "", NOT_RUN: lines[-1], FAILED: f"exit code {code}"}[result.outcome]
         result.retried = re.findall(r"(?m)^(?:\[.*?\] )?retried: (.*)", "\n".join(lines))
-        result.cpu_s, stalled_s = cgroup_seconds(cgroup)
+        result.left_out = re.findall(r"(?m)^left out here: (.*)", "\n".join(lines))
+        result.cpu_s, stalled_s = cgroup_seconds(cgroup) if cgroup else (0, 0)
         result.wall_s = time.monotonic() - begin - stalled_s
         try:
             try:
                 sandboxes_remove(env, out, log.with_suffix("") if result.outcome == FAILED else None)
             finally:
-                cgroup_remove(cgroup)
+                if cgroup:
+                    cgroup_remove(cgroup)
         except (OSError, subprocess.CalledProcessError) as e:
             result.outcome, result.why = FAILED, f"what it has left cannot be removed: {e}"
     result.used = sorted(set(used.read_text().splitlines()))

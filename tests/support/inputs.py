@@ -44,7 +44,6 @@ EVERY_TEST = {"tests/support/execution.py", "tests/conftest.py", "tests/pytest.i
 EVERY_PROGRAM = {"configure.ac", "Makefile.am"}
 INSTALLER = "tools/install-packages"        # counts by the groups that a test needs
 NO_PROGRAM = re.compile(r"[./]|config\.|git_commit|Makefile|results|tests/sim/")     # in the build directory
-DPKG = "/var/lib/dpkg/status"
 STAMP_LAG_S = 1     # a file's time is that of the last clock tick, and some filesystems keep only whole seconds
 
 
@@ -100,7 +99,7 @@ class Inputs:
                       if path.is_file() and path.stat().st_mode & 0o100)
 
     def packages_reread(self) -> None:
-        self.installed_at, self.installed = os.stat(DPKG).st_mtime, made_of.installed_packages()
+        self.installed_at, self.installed = made_of.installed_at(), made_of.installed_packages()
         self.packages = functools.cache(lambda name: digest(made_of.versions(self.group(name), self.installed)))
 
     def group(self, name: str) -> list[str]:
@@ -206,7 +205,7 @@ class Inputs:
 
     def key_after_run(self, test: str, used: list[str], began_at: float) -> str:
         """Empty if something that it depends on has been edited since it was read here: no key is right then"""
-        if os.stat(DPKG).st_mtime != self.installed_at:     # a test has installed some
+        if made_of.installed_at() != self.installed_at:     # a test has installed some
             self.packages_reread()
         key, now = self.key(test, used), copy.copy(self)
         edited = {path: at for path, before in self.times.items() if (at := self.changed_at(path)) != before}

@@ -6,6 +6,9 @@ import re
 import subprocess
 from pathlib import Path
 
+DPKG = "/var/lib/dpkg/status"
+SYSTEM = "/usr/bin", "/usr/sbin", "/usr/lib", "/usr/lib64", "/usr/libexec", "/etc/ld.so.cache"
+
 
 @functools.cache
 def includes(build: str, source: str) -> set[str]:
@@ -33,8 +36,16 @@ def program(path: str, top: str, build: str) -> tuple[set[str], set[str]] | None
     return {value for what, value in values if what == "producer"}, files
 
 
+def installed_at() -> float:
+    """When packages were last installed. Without dpkg: when a program or library was."""
+    return max(os.stat(path).st_mtime for path in ([DPKG] if os.path.exists(DPKG) else SYSTEM) if os.path.exists(path))
+
+
 def installed_packages() -> dict[str, tuple[str, str]]:
-    """{name: (version, what it depends on)}. The package "essential" depends on those that Debian calls so."""
+    """{name: (version, what it depends on)}. The package "essential" depends on those that Debian calls so.
+    Without dpkg it stands for the whole system."""
+    if not os.path.exists(DPKG):
+        return {"essential": (str(installed_at()), "")}
     fields = "${db:Status-Status}\t${Package}\t${Version}\t${Essential}\t${Pre-Depends}, ${Depends}\n"
     lines = subprocess.run(["dpkg-query", "--show", "-f", fields], stdout=-1, text=True, check=True).stdout
     rows = [line.split("\t")[1:] for line in lines.splitlines() if line.startswith("installed\t")]

@@ -18,6 +18,7 @@ class Result:
     outcome: str
     why: str = ""
     retried: list[str] = field(default_factory=list)
+    left_out: list[str] = field(default_factory=list)   # parts of it, each with the reason
     wall_s: float = 0       # without the time in which it only waited for a processor
     cpu_s: float = 0
     used: list[str] = field(default_factory=list)   # its notes: see inputs.py
@@ -39,9 +40,11 @@ def read(path: str) -> list[Result]:
 
 
 def standing(results: list[Result], holds: Callable[[Result], bool]) -> dict[str, Result]:
-    """By name, the last of those that still hold. A pass does not undo a failure."""
+    """By name, the last of those that still hold. A pass does not undo a failure, and that of a part is none."""
     found: dict[str, Result] = {}
     for result in filter(holds, results):
+        if result.outcome == PASSED and result.left_out:
+            result = replace(result, outcome=NOT_RUN, why="parts of it were left out")
         if result.outcome != FAILED and result.name in found and found[result.name].outcome == FAILED:
             result = replace(result, outcome=FAILED, why="it is flaky: it has also failed, and nothing has changed")
         found[result.name] = result
@@ -59,6 +62,7 @@ def verdict(names: list[str], results: list[Result], may_skip: bool) -> bool:
                              for name in missing]:
         counts[result.outcome] += 1
         lines += [f"retried: {result.name}: {what}" for what in result.retried]
+        lines += [f"left out: {result.name}: {what}" for what in result.left_out]
         lines += [f"{result.outcome}: {result.name}: {result.why}"] * (result.outcome != PASSED)
     print(*sorted(lines, reverse=True), sep="\n", end="\n" * bool(lines))
     if counts[NOT_RUN] and not missing and not may_skip:

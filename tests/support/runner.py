@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """tests/run - run cotdb's tests
 
+  tests/run --full unit lint sim
+                              unit tests, linters and the simulator. These need no root; the parts that do are named.
   sudo tests/run              setup, failovers with SMB clients, and locks between nodes, on real clusters
   sudo tests/run --full       also unit tests, linters and most quick tests, as CI does; --rest runs only these
   sudo tests/run --all        also long faults, upgrades, packages and virtual machines. It runs only the tests without
@@ -13,7 +15,8 @@
                               one function of a test. A path such as tests/system/samba/test_kept.py will do, too.
   tests/run --list            their names, the option that a test needs, and how long each tier should take
   tests/run --record          writes the wall and CPU seconds of each test's last pass into tests/times
-  --allow-not-run             a test that cannot run on this machine does not fail the run
+  --allow-not-run             a test that cannot run on this machine does not fail the run; without root, and
+                              outside CI, that is the default
   --release NAME              the same inside another Debian on this machine: bookworm, trixie, unstable, or
                               trixie-backports, which has Samba 4.25; tests/in-release runs other programs there
   --without NAME              leave out this test or directory
@@ -21,9 +24,10 @@
   --times N                   each test N times
   --jobs N                    at most so many tests at once. Within that, tests/times decides which run side by side.
 
-It installs missing Debian packages, and builds (in build/, or $SANDBOX_BUILD). It ends with the tests that were
-retried, did not run or failed, each with the reason, and the line "N passed, N failed". For --all, a result stands,
-a failure too, until something changes that the test has run or read: see tests/support/inputs.py.
+It installs missing packages if it has root and apt, and otherwise names them. Then it builds (in build/, or
+$SANDBOX_BUILD). It ends with what was retried, left out, did not run or failed, each with the reason, and the line
+"N passed, N failed". For --all, a result stands, a failure too, until something changes that the test has run or read:
+see tests/support/inputs.py.
 
 What stays on the machine, and may be deleted when no test runs:
   build/, and the Debian packages; build/results has the results that --all goes by
@@ -90,6 +94,9 @@ def parse(args):
     if ask.times != 1 and (ask.resumes or ask.soak):
         p.error("--times does not go with --all or --soak")
     ask.jobs = ask.jobs if ask.jobs > 0 else SOAK_JOBS if ask.soak else timetable.most_jobs()
+    ask.needs_root = not ask.names or not all(selection.is_in(name, selection.WITHOUT_ROOT) for name in ask.names)
+    if os.getuid() and not ask.verdict and "CI" not in os.environ:
+        ask.allow_not_run = True
     if not ask.names and debian_root.is_inside():       # these would need a further Debian
         ask.without += ["debian", *["lint", "release"] * (debian_root.host_release() != "bookworm")]
     return ask
@@ -122,7 +129,7 @@ def print_list(jobs):
 def times_record():
     names = {test.name for test in selection.find() if test.tier != "soak"}
     times = timetable.read() | {result.name: (result.wall_s, result.cpu_s) for result in results.read(RESULTS)
-                               if result.outcome == results.PASSED}
+                               if result.outcome == results.PASSED and result.cpu_s}
     timetable.write({name: times[name] for name in names & set(times)})
     print(f"{timetable.FILE} has the figures of {len(names & set(times))} of {len(names)} tests")
 
@@ -195,26 +202,47 @@ def logs_make(ask):
     return logs
 
 
+def packages_get(ask, tests):
+    """Names all that is missing at once, but ends only if no test could do without it"""
+    groups = [*GROUPS, *sorted({test.title.partition("/")[0] for test in tests} & set(OWN_GROUPS))]
+    if not ask.needs_root and os.getuid():
+        groups = [group for group in groups if group in ("build", "lint")]
+    if why := build.missing(*groups):
+        print(why, "Tests that need these will fail, or not run.", sep="\n", flush=True)
+        if why := build.missing("build", *["sandbox", "samba"] * ask.needs_root):
+            sys.exit(f"tests/run cannot begin without some of them:\n{why}")
+
+
+def results_make():
+    """The file belongs to the owner of the build, who may run tests without sudo next time"""
+    Path(RESULTS).touch()
+    if builder := build.owner(build.BUILD):
+        os.chown(RESULTS, builder["user"], builder["group"])
+
+
 def main(args):
     ask = parse(args)
     if ask.help:
         return print(__doc__, end="")
-    build.packages("pytest")
+    if os.getuid() and ask.needs_root and not (ask.list or ask.record or ask.verdict):
+        sys.exit("tests/run: this needs root (sudo tests/run): the cluster tests make namespaces.\n"
+                 f"Without root: tests/run --full {' '.join(selection.WITHOUT_ROOT)}")
+    if ask.needs_root and build.missing("pytest"):      # to list the tests
+        build.packages(*GROUPS)
     if ask.list or ask.record:
         return print_list(ask.jobs) if ask.list else times_record()
     tests = chosen(ask)
     if not ask.verdict:
-        if os.getuid():
-            sys.exit("tests/run: this needs root (sudo tests/run): the cluster tests make namespaces")
         logs = logs_make(ask)
         if ask.release and os.environ.get("IN_DEBIAN_ROOT") != ask.release:
             return in_release.run_or_say(ask.release, [SOURCE + "/tests/run", *args])
-        build.packages(*GROUPS, *sorted({test.title.partition("/")[0] for test in tests} & set(OWN_GROUPS)))
+        packages_get(ask, tests)
         print(f"logs in {logs}" + f"\nleft out: {' '.join(ask.without)}" * bool(ask.without), flush=True)
     with tempfile.TemporaryDirectory(prefix="cotdb-inst-") as inst:
         os.chmod(inst, 0o755)
         inputs = Inputs(SOURCE, in_release.sources(), build.BUILD, inst)
         build.build(inst)
+        results_make()
         os.environ.update(SANDBOX_INST=inst, SANDBOX_BUILD=build.BUILD, COTDB_BUILD=build.BUILD)
         if not ask.resumes:
             tests *= ask.times

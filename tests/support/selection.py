@@ -26,6 +26,7 @@ TIERS = {"short": {"short"}, "rest": {"full"}, "full": {"short", "full"}, "all":
 # Tests that go to Debian unstable run only when they are named, because its faults must not hold a release up
 ON_UNSTABLE = "/unstable", "[unstable]"     # how their names end
 ALONE = "unit", "samba/kill", "samba/4-25-linux", "vm"      # scripts that need all processors, or measure
+WITHOUT_ROOT = "unit", "lint", "sim"        # what any user can run
 SECONDS = 300
 
 

@@ -15,7 +15,7 @@ from selection import SOURCE, Test
 
 class Tree:
     def __init__(self, top):
-        self.top, self.ran = top / "tree", top / "ran"
+        self.top, self.ran, self.user = top / "tree", top / "ran", None
         self.env = {**os.environ, "TESTS_LOGS": str(top / "logs"), "SANDBOX_BUILD": str(self.top / "build"),
                     "TESTS_USED": ""}
         shutil.copytree(SOURCE / "tests/support", self.top / "tests/support", ignore=shutil.ignore_patterns("test_*"))
@@ -35,7 +35,8 @@ class Tree:
 
     def start(self, *args):
         self.ran.write_text("")
-        return subprocess.Popen([self.top / "tests/run", "--jobs=1", *args], env=self.env, stdout=-1, text=True)
+        return subprocess.Popen([self.top / "tests/run", "--jobs=1", *args], env=self.env, stdout=-1, text=True,
+                                user=self.user)
 
     def finish(self, process):
         """Its exit code, its output, and the last words of the scripts that ran"""
@@ -65,6 +66,27 @@ def test_tiers_and_outcomes(tree):
     assert code == 0 and output.endswith("1 passed, 0 failed, 1 not run\n")
     code, output, _ = tree.run("some", "--without=some/lacking", "--times=2")
     assert code == 1 and "it broke\n" in output and output.endswith("some/bad: exit code 3\n0 passed, 2 failed\n")
+
+
+def test_without_root(tree):
+    tree.script("unit/run", "echo 'left out here: a mount: it needs root'")
+    tree.script("lint/run", "echo frob is not installed; exit 77")
+    tree.script("system/some/test-cluster")
+    tree.ran.touch()
+    subprocess.run(["chown", "-R", "nobody:", os.environ["TMPDIR"]], check=True)
+    tree.env.pop("CI", None)
+    assert tree.run("unit")[0] == 0     # root leaves nothing in the way
+
+    tree.user, tree.env["TESTS_LOGS"] = "nobody", ""
+    code, output, ran = tree.run("--full", "unit", "lint")
+    assert (code, ran) == (0, {"run"})
+    assert output.endswith("not run: lint: frob is not installed\nleft out: unit: a mount: it needs root\n"
+                           "1 passed, 0 failed, 1 not run\n")
+    assert tree.run("unit", "some")[::2] == (1, set())
+    tree.env["CI"] = "yes"
+    assert tree.run("lint")[::2] == (1, {"run"})
+    tree.user = None
+    assert "not run: unit: parts of it were left out\n" in tree.run("--verdict", "unit")[1]
 
 
 def test_unstable_runs_only_by_name(tree):
