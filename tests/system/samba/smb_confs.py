@@ -126,7 +126,7 @@ class Generator:
             "smbpasswd -x alice", "smbpasswd -d bob", "printf 'newer\\nnewer\\n' | smbpasswd -s carol",
             f"net conf setparm {share} 'invalid users' 'bob carol'", f"net conf setparm {share} 'read only' yes",
             f"sharesec {share} --replace S-1-1-0:ALLOWED/0/READ", "net conf setparm global 'map to guest' never"],
-            self.random.randint(0, 3))
+            self.random.choice([0, 1, 1, 2, 2, 3, 3]))
 
     def share(self, name: str, earlier: list[str], may_include: bool = True) -> str:
         lines = self.settings(1)

@@ -107,4 +107,4 @@ def test_200_keep_their_access(cluster):
 @pytest.mark.seconds(3000)
 def test_20_through_both_nodes_and_back(cluster):
     counts = clusters(cluster, range(20))
-    assert counts["taken"] > 15 and counts["mended"] > 8 and counts["changed"] > 5
+    assert counts["taken"] > 15 and counts["mended"] > 8 and counts["changed"] > 8
