@@ -3,8 +3,16 @@
 same holds for each command in a fix or in a reason for waiting. No cluster runs: the tests claim what they try, and
 check their claims when they run."""
 # reads only: tests/system/agent/fixes.py tools/cotdb/health/* tools/picture/* tools/check/* tools/verify/*
+# reads verbatim: tests/system/*/test[-_]* tests/system/*/long-*
+import ast
+import functools
+import json
+import os
 import runpy
 
+import pytest
+
+import fix_claims
 import fix_texts
 import test_check_fixes, test_fixes, test_node_fixes, test_verify_fixes, test_veto_fixes
 
@@ -12,46 +20,6 @@ AGENT_FIXES = runpy.run_path(str(fix_texts.TOP / "tests/system/agent/fixes.py"))
 CASES = [(cases.kind, case) for cases in (test_fixes.CASES, test_check_fixes.CASES, test_check_fixes.OF_HEALTH,
                                           test_node_fixes.CASES, test_veto_fixes.CASES, test_verify_fixes.CASES)
          for case in cases]
-
-# Tests that need a cluster of their own kind
-ELSEWHERE = {
-    "filesystems/test_verify_updates.py": ("verify/lost-updates", "check/filesystem-caches", "check/filesystem-monitor",
-                                           "check/mount-vanishes", "gluster volume set"),
-    "monitoring/test_addresses.py": ("ip address show",),
-    "samba/long-addresses": ("check/smbd-address",),
-    "samba/long-keytabs": ("net ads keytab", "create -P"),
-    "samba/long-packages": ("check/smbd-version",),
-    "samba/test_accounts.py": ("health/accounts-differ", "health/account-missing"),
-    "samba/test_accounts_directory.py": ("sss_cache -E",),
-    "samba/test_admission.py": ("health/connect-failed", "health/domain-unusable", "net ads join"),
-    "samba/test_clocks.py": ("health/clocks-differ",),
-    "samba/test_cures.py": ("smbcontrol smbd reload-config",),
-    "samba/test_dns_name.py": ("health/dns-name",),
-    "samba/test_crashes.py": ("health/smbd-crashed",),
-    "samba/test_idmap.py": ("health/idmap-missing",),
-    "samba/test_kept_firewall.py": ("check/firewall-saved", "check/firewall-unchecked", "sed -i", "nft --check"),
-    "samba/test_kept_setup.py": ("check/cannot-keep", "verify/not-kept", "verify/keeping-untested",
-                                 "verify/transfer-failed"),
-    "samba/test_left_behind.py": ("check/database-left-behind",),
-    "samba/test_mount_list.py": ("umount --lazy",),
-    "samba/test_rename.py": ("health/sid-changed", "net setlocalsid"),
-    "samba/test_rolling_restart.py": ("health/share-limited", "verify/share-limited"),
-    "samba/test_setup.py": ("check/no-resource",),
-    "samba/test_setup_again.py": ("check/address-waits",),
-    "samba/test_switch_restart.py": ("check/address-retry", "check/address-link-check"),
-    "samba/test_setup_continuous.py": ("check/no-durable-handles",),
-    "samba/test_takeover.py": ("check/share-widened", "check/write-list-unused", "check/registry-copy",
-                               "check/restriction-lost", "health/home-local", "usermod --home"),
-    "samba/test_streams.py": ("health/stream-ids-differ", "check/stream-ids-differ"),
-    "samba/test_verify_domain.py": ("verify/name-unresolved", "net ads dns"),
-    "samba/test_verify_write_once.py": ("verify/delete-denied", "verify/reopen-denied", "verify/files-recycled"),
-    "sites/test_nfs.py": ("check/nfs-locks", "check/nfs-exposes", "check/nfs-unchecked"),
-    "sites/test_nfs_operate.py": ("health/nfs-down", "health/scripts-failing", "check/failure-spreads",
-                                  "check/nfs-directories", "crm_resource --cleanup", "crm_resource --constraints"),
-    "sites/test_nfs_exports.py": ("check/nfs-exports", "check/nfs-ignored", "check/nfs-setting"),
-    "vm/long-lro": ("check/lro-on", "ethtool -K"),
-    "vm/long-systemd-watchdog": ("check/watchdog-timeout",),
-    "samba/test-migrate": ("cotdb migrate",)}
 
 CANNOT_RUN = {
     "crm cluster start": "it needs ssh and systemd in the nodes; the same fix's cotdb confirm-off is tried",
@@ -73,20 +41,38 @@ IN_WORDS = """
     verify/file-left verify/no-shares""".split()
 
 
+def calls_of_tries(path):
+    """Only those that run whenever the test does: on a test's function, and in a script's own `with`"""
+    for node in ast.parse(path.read_text()).body:
+        if isinstance(node, ast.If) and ast.unparse(node.test) == "__name__ == '__main__'":
+            node = node.body[0]
+        if isinstance(node, ast.FunctionDef) and node.name.startswith("test_") and path.suffix == ".py":
+            calls = node.decorator_list
+        elif isinstance(node, ast.With) and os.access(path, os.X_OK):
+            calls = [item.context_expr for item in node.items]
+        else:
+            continue
+        yield from (call for call in calls if isinstance(call, ast.Call) and ast.unparse(call.func) == "tries")
+
+
+@functools.cache
+def trials():
+    """For each case, and each test with a cluster of its own kind, the names and commands that it claims"""
+    paths = [path for pattern in ("test_*.py", "test-*", "long-*")
+             for path in fix_texts.TOP.glob("tests/system/*/" + pattern) if "tries(" in path.read_text()]
+    return [{f"{kind}/{name}" for name in case.names} | case.commands for kind, case in CASES] + \
+        [{node.value for node in ast.walk(call) if isinstance(node, ast.Constant)}
+         for path in paths for call in calls_of_tries(path)]
+
+
 def claims():
     """Names and commands"""
-    return {f"{kind}/{name}" for kind, case in CASES for name in case.names} | \
-        {command for _, case in CASES for command in case.commands} | \
-        {"check/" + rule for rule in AGENT_FIXES["SERVED_RULES"]} | \
+    return set().union(*trials()) | {"check/" + rule for rule in AGENT_FIXES["SERVED_RULES"]} | \
         AGENT_FIXES["FILE_COMMANDS"] | AGENT_FIXES["SERVED_COMMANDS"]
 
 
 def excuses():
-    return {*CANNOT_RUN, *IN_WORDS, *(one for tried in ELSEWHERE.values() for one in tried)}
-
-
-def tried_with(name):
-    return {one for tried in ELSEWHERE.values() if name in tried for one in tried}
+    return {*CANNOT_RUN, *IN_WORDS}
 
 
 def printed_commands():
@@ -105,16 +91,36 @@ def test_each_command_is_tried():
 
 def test_each_problem_has_its_own_command_tried():
     for name, command in fix_texts.PROBLEM_COMMANDS.items():
-        typed = {one for kind, case in CASES if kind == "health" and name in case.names for one in case.commands}
+        typed = {one for trial in trials() if "health/" + name in trial for one in trial}
         assert bool(fix_texts.commands(command)) == bool(command), f"fix_texts.COMMAND does not know {command}"
-        assert fix_texts.commands(command) <= typed | set(CANNOT_RUN) | tried_with("health/" + name), name
+        assert fix_texts.commands(command) <= typed | set(CANNOT_RUN), name
 
 
 def test_lists_are_current():
     fixes = fix_texts.fixes()
     assert excuses() - set(fixes) - printed_commands() == set(), "nothing prints these"
-    own = {one for name, command in fix_texts.PROBLEM_COMMANDS.items()      # each problem needs a try of its own
-           for one in fix_texts.commands(command) & tried_with("health/" + name)}
-    assert (excuses() & claims()) - own == set(), "these are tried"
+    assert excuses() & claims() == set(), "these are tried"
     assert [name for name in IN_WORDS if fix_texts.commands(fixes[name])] == [], "these have a command"
-    assert [path for path in ELSEWHERE if not (fix_texts.TOP / "tests/system" / path).exists()] == []
+
+
+def test_a_false_claim_fails():
+    def health(k, *names):
+        return k, "cotdb health --json", json.dumps({"problems": [{"name": name, "command": "mend"} for name in names]})
+
+    def play(*steps):
+        with fix_claims.tries("health/broken", "mend"):
+            for step in steps:
+                fix_claims.note_command(*step)
+
+    met, typed, gone = health(1, "broken"), (2, "mend", ""), health(1)
+    play(met, typed, gone)
+    for untried, *steps in [("health/broken", health(1, "other"), typed, gone),
+                            ("health/broken", met, typed, met),
+                            ("health/broken", met, typed, health(2)),
+                            ("health/broken", met, typed, (1, "cotdb health --json", "")),
+                            ("health/broken", met, typed, (1, "cotdb check", "0 errors, 0 warnings\n")),
+                            ("mend", met, gone),
+                            ("mend", typed, met, gone),
+                            ("mend", met, gone, typed)]:
+        with pytest.raises(SystemExit, match=rf"tries \['{untried}'\]"):
+            play(*steps)

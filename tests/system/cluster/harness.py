@@ -15,6 +15,8 @@ SANDBOX_DIR set, the sandbox of a test that failed is left.
 """
 import atexit, contextlib, json, os, pathlib, re, shlex, shutil, subprocess, sys, tempfile, time
 
+import fix_claims
+
 HERE = os.path.dirname(os.path.realpath(__file__))
 SOURCE = os.path.normpath(HERE + "/../../..")
 IS_OURS = "SANDBOX_DIR" not in os.environ
@@ -134,7 +136,9 @@ class Cluster:
     def run(self, k, command, timeout=60):
         """Run a shell command in a node: the finished process. It may have died or never begun, so neither a failure
         nor the absence of some output proves anything: for these, use fails(), sh() or output()."""
-        return base.run_in(self.node(k), "sh", "-c", command, timeout=timeout)
+        done = base.run_in(self.node(k), "sh", "-c", command, timeout=timeout)
+        fix_claims.note_command(k, command, done.stdout)
+        return done
 
     def sh(self, k, command, timeout=60):
         done = self.run(k, command, timeout)

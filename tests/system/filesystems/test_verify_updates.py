@@ -8,6 +8,8 @@ import time
 
 import pytest
 
+from fix_claims import tries
+
 sys.path[:0] = [os.path.dirname(os.path.realpath(__file__)) + directory for directory in ("/../samba", "/../agent")]
 from fixes import command_of, findings                                          # noqa: E402
 from verifying import account_write, expect_proved, files, found, smbd, verify  # noqa: E402
@@ -30,6 +32,7 @@ def fix_of_defaults(cluster, kind):
     return c, report["findings"][0]["fix"]
 
 
+@tries("verify/lost-updates", "gluster volume set", "cotdb verify", lasting=("check/filesystem-caches",))
 def test_glusterfs(cluster):
     c, fix = fix_of_defaults(cluster, "glusterfs")
     advice, *commands = fix.split("\n")
@@ -52,6 +55,7 @@ def client(c, command):
     return c.run(1, f"smbclient -s /dev/null -U smbuser%secret //{smbd.ADDRESSES[0]}/share -c '{command}'").stdout
 
 
+@tries("check/filesystem-monitor", "check/mount-vanishes")
 def test_monitor_of_glusterfs(cluster):
     """With check's fixes for the monitor of release 0.4, a full volume disturbs nobody who reads or deletes. Pacemaker
     still replaces a dead mount, even then."""

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from fix_claims import tries
 from harness import TOOL, build     # it also makes the sandbox's modules importable
 import smbd
 from test_prometheus import Prometheus
@@ -122,6 +123,7 @@ def keepalived_follows_smbd(c, directory):
 
 @pytest.mark.long
 @pytest.mark.seconds(600)
+@tries("ip address show")
 def test_recipes(cluster, tmp_path):
     build.packages("prometheus", "probes")
     c = cluster(2, "--samba", "--token", "3000")

@@ -2,6 +2,7 @@
 """Every node gives a user the same rights: setup, health and the addresses when the Unix accounts differ."""
 import pytest
 
+from fix_claims import tries
 from operating import places
 from setting_up import DISTRIBUTION_CONF, TAKE_OVER, accounts_mend, answer, begin, password_set, prepare_by_hand, \
     smbclient, smbd, ssh_allow, state, wait_problems, write
@@ -38,6 +39,7 @@ def wait_addresses_on(c, k):
 
 
 @pytest.mark.seconds(500)
+@tries("health/accounts-differ")
 def test_other_ids(cluster):
     c = old_server(cluster, SWAPPED)
     ssh_allow(c)
@@ -83,6 +85,7 @@ def test_a_systems_own_group_stays(cluster):
 
 @pytest.mark.long
 @pytest.mark.seconds(600)
+@tries("health/account-missing")
 def test_without_ssh_and_day_two(cluster):
     c = old_server(cluster, "groupadd -g 3001 printing; useradd -M -N -u 2001 -G printing intern")
     prepare_by_hand(c, TAKE_OVER)

@@ -5,6 +5,7 @@ import json
 import pytest
 
 import ldap_accounts as ldap
+from fix_claims import tries
 from operating import OPTIONS, cotdb, moves_counted, spread
 from setting_up import SETUP, accounts_mend, answer, begin, password_set, prepare_by_hand, smbclient, wait_problems
 
@@ -94,6 +95,7 @@ def test_everyday_changes_move_no_address(cluster):
 
 @pytest.mark.long
 @pytest.mark.seconds(600)
+@tries("sss_cache -E")
 def test_a_difference_that_lasts(cluster):
     c = office(cluster, 2, LONG)
     with moves_counted(c) as moves:

@@ -7,6 +7,7 @@ import time
 import pytest
 
 from directory import ADMINISTRATOR, NSSWITCH_CONF, Directory
+from fix_claims import tries
 from harness import cotdb_status, say
 from link import kept_off, where
 from smb import Samba, smbd
@@ -95,6 +96,7 @@ def test_settings():
 
 
 @pytest.mark.seconds(600)
+@tries("health/connect-failed")
 def test_refusal_and_hang():
     def probes(k):
         return len(c.sh(k, "ss -Htn state established 'sport >= 65280'").splitlines())
@@ -123,6 +125,7 @@ def test_refusal_and_hang():
         assert "absent.so" in c.sh(victim, LOGS)
         configure(c, victim, "")
         c.wait("it takes addresses again", lambda: kept_off(c, victim) == [], 60, 2)
+        c.wait("the problem ends", lambda: all(one["name"] != "connect-failed" for one in health(c)["problems"]), 30, 1)
 
         c.sh(1, "crm_resource -r c_smbd --meta -p target-role -v Stopped && crm_resource --wait", 120)
         assert probes(1) == 0 and c.failures(1) == [] and c.fencings() == []
@@ -138,6 +141,7 @@ def restart_with(c, idmap):
 
 
 @pytest.mark.seconds(1200)
+@tries("health/domain-unusable", "net ads join")
 def test_domain():
     def nothing_moves():
         return kept_off(c, 1) == kept_off(c, 2) == []

@@ -9,6 +9,7 @@ import pytest
 
 from directory import ADDRESS, KRB5_CONF, Directory
 from domain_faults import clock_library, clock_options, register_name, shift_clock
+from fix_claims import tries
 from link import kept_off, where
 from setting_up import wait_problems
 from smb import Samba, smbd
@@ -44,6 +45,7 @@ class ShiftedDirectory(Directory):
 
 
 @pytest.mark.seconds(300)
+@tries("health/clocks-differ")
 def test_without_a_domain():
     with Samba(2, "--token", "3000", *clock_options()) as c:
         wait_problems(c, 1)

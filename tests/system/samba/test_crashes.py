@@ -5,6 +5,7 @@ import re
 
 import pytest
 
+from fix_claims import tries
 from harness import cotdb_status
 from node_faults import smbd_child_crash
 from smb import Samba
@@ -48,6 +49,7 @@ def wait_counted(c, n):
 
 
 @pytest.mark.long
+@tries("health/smbd-crashed")
 def test_crashes():
     with Samba(2, "--token", "3000") as c:
         bystander, _ = user(c, "kept")

@@ -10,6 +10,7 @@ import pytest
 
 from crowd import Crowd
 from directory import ADDRESS, ADMINISTRATOR, DOMAIN, REALM, SILENCE, Directory
+from fix_claims import tries
 from harness import TOOL, base, cotdb_status, say
 from link import where
 from smb import Samba, smbd
@@ -55,6 +56,7 @@ def failing(c, k):
     return [(test["name"], test["stops"]) for test in facts(c, k)["tests"] if test["result"] == "fails"]
 
 
+@tries("smbcontrol smbd reload-config")
 def test_a_full_node_keeps_its_clients():
     with Samba(2, "--token", "3000", "--param", "share_fault_delay=12s") as c:
         gather_addresses(c, 1)

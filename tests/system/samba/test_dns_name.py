@@ -7,6 +7,7 @@ import pytest
 
 from directory import ADDRESS, ADMINISTRATOR
 from domain_faults import ZONE, age_name, delete_name, make_name_static, name_ages, scavenge
+from fix_claims import tries
 from link import kept_off, where
 from setting_up import SETUP, answer, prepare_by_hand, smbd, wait_problems
 from test_dns import FOREIGN, dns
@@ -40,6 +41,7 @@ def wait_name(c, name=NAME):
 
 
 @pytest.mark.seconds(1500)
+@tries("health/dns-name")
 def test_name_is_renewed():
     with BeforeSetup(2, *BARE) as c:
         c.sandbox("client", "samba-tool", "dns", "zoneoptions", ADDRESS, ZONE, "--aging=1", "-s", c.conf,

@@ -6,6 +6,7 @@ import re
 import pytest
 
 from directory import Directory
+from fix_claims import tries
 
 pytestmark = pytest.mark.long
 
@@ -16,6 +17,7 @@ def problem(c):
 
 
 @pytest.mark.seconds(600)
+@tries("health/idmap-missing")
 def test_no_range():
     with Directory(1) as c:
         c.sh(1, "sed -i '/idmap config/d' /etc/samba/smb.conf")

@@ -6,6 +6,7 @@ import sys
 
 import pytest
 
+from fix_claims import tries
 from harness import SOURCE
 from keeping import IPV4, PROOF_S, Holder, begin, move, resets, tables
 from test_admission import expect_throughout
@@ -50,6 +51,7 @@ def restart_works(c, k, path=DEBIAN):
     return is_loaded
 
 
+@tries("check/firewall-saved", "sed -i", "nft --check")
 def test_saved_firewall(cluster):
     c = begin(2)
     holder = Holder(c, IPV4)
@@ -80,6 +82,7 @@ def test_saved_firewall(cluster):
     assert "tcp dport 2224 drop" in c.sh(2, f"unshare --net sh -c 'nft -f {DEBIAN} && nft list ruleset'")
 
 
+@tries("check/firewall-unchecked")
 def test_includes(cluster):
     """nft is the judge: check finds the saved file if, and only if, nft reads it"""
     c = begin(2)

@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from fix_claims import tries
 from keeping import IPV4, Holder, begin, move, resets, sources_filtered, tables, wait_keeping
 from operating import cotdb, engines
 from test_kept_firewall import SAVE, page
@@ -25,6 +26,7 @@ def expect_obstacle(c, words, severity="warning"):
            20, 1)
 
 
+@tries("check/cannot-keep")
 def test_setup_and_check(cluster):
     c = setting_up.begin(cluster, 2)
     assert "keep_connections=true" in c.sh(1, setting_up.SETUP + " --keep-connections --dry-run --output crm", 200)
@@ -57,6 +59,7 @@ def test_setup_and_check(cluster):
     assert "because a route moves with the address" in c.sh(1, "cotdb rolling-restart --dry-run", 120)
 
 
+@tries("verify/keeping-untested")
 def test_verify_with_two_nodes(cluster):
     c = begin(2, addresses_on=2)
     account_write(c)
@@ -72,6 +75,7 @@ def test_verify_with_two_nodes(cluster):
     assert found(verify(c, MOVE)) == {"partly-kept": [], "transfer-untested": []} and stays.works()
 
 
+@tries("verify/not-kept")
 def test_verify_with_three_nodes(cluster):
     c = begin(3, addresses_on=2)
     account_write(c)
@@ -83,6 +87,9 @@ def test_verify_with_three_nodes(cluster):
     with sources_filtered(c, 2, c.address(1)):
         report = verify(c, MOVE)
     assert found(report) == {"not-kept": []} and "no answer from the client" in report["findings"][0]["text"]
+    move(c, IPV4, 3)
+    report = verify(c, MOVE)
+    assert found(report) == {} and report["failover"]["to"] == c.name(2)
 
 
 def large_packets_spoil(c, k, fault):
@@ -102,6 +109,7 @@ def test_verify_blames_no_move_for_an_old_fault(cluster):
 
 @pytest.mark.parametrize("fault, words", [("drop", "NT_STATUS_IO_TIMEOUT, while writing"),
                                           ("@th,4000,32 set 0", "Damaged data")], ids=["lost", "damaged"])
+@tries("verify/transfer-failed")
 def test_verify_sends_large_packets(cluster, fault, words):
     """Small packets pass, as with a card that merges those which it has to forward"""
     c = begin(3, addresses_on=2)
@@ -115,6 +123,7 @@ def test_verify_sends_large_packets(cluster, fault, words):
     c.sandbox("client", "nft", "delete table bridge wall")
     move(c, IPV4, 2)
     assert "4 MiB have passed each way" in c.sh(1, f"cotdb verify {LOGIN} {MOVE}", 200)
+    assert found(verify(c, MOVE)) == {}
 
 
 def test_turning_it_off(cluster):

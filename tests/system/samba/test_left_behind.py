@@ -11,6 +11,7 @@ import time
 import pytest
 
 from directory import DOMAIN, PASSWORD, REALM, Directory
+from fix_claims import tries
 from harness import SOURCE, base
 from setting_up import TAKE_OVER, answer, begin, password_set, prepare_by_hand, single_server, smbclient, smbd, write
 
@@ -262,6 +263,7 @@ def test_builtin_group_has_the_gid(cluster):
 
 # ---- the files alone ----
 
+@tries("check/database-left-behind")
 def test_before_smbd_has_a_resource(cluster):
     c = cluster(1, "--token", "3000")
     ids, share = RANGE.format("tdb", "2000000-2999999"), "[office]\npath = /clusterfs\n"

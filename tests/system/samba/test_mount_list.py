@@ -7,6 +7,7 @@ import json
 
 import pytest
 
+from fix_claims import tries
 from setting_up import SETUP, answer, begin, prepare_by_hand, smbd, user_add
 from smb import Samba
 
@@ -70,6 +71,7 @@ def set_up(cluster):
     return c
 
 
+@tries("umount --lazy")
 def test_a_new_mount_holds_its_locks(cluster):
     c = set_up(cluster)
     assert not answer(c, 1, "cotdb setup")["changed"] and "mntdir" not in c.sh(1, "net conf list")

@@ -4,6 +4,7 @@ import sys
 
 import pytest
 
+from fix_claims import tries
 from harness import SOURCE
 from setting_up import SETUP, answer, begin, prepare_by_hand, refuses, smbclient, smbd, user_add, wait_problems
 
@@ -41,6 +42,7 @@ def test_as_the_manual_says(cluster):
 
 
 @pytest.mark.seconds(500)
+@tries("health/sid-changed", "net setlocalsid")
 def test_by_hand(cluster):
     c = denying_cluster(cluster)
     c.sh(1, "net conf setparm global 'netbios name' DATA")

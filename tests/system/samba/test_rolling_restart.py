@@ -5,9 +5,11 @@ import collections
 import pytest
 
 import verifying
+from fix_claims import tries
 from operating import OPTIONS, OUTSIDE, SERVED, SETTLE, at_risk, client, configuration, copy_through, cotdb, engines, \
     moves_counted, places, refusal, smb2, smbd, spread
 from other_version import expect_updated, pretend_build, pretend_version
+from setting_up import health_problems
 
 PLAN = "rolling-restart --dry-run"
 HOLD = "cibadmin --query --scope constraints | grep -q cotdb-temporary"
@@ -181,7 +183,7 @@ def check_share_on_one_node(c):
     for k in 1, 2:
         c.sh(k, "echo 'cotdb:optional = yes' >>/etc/samba/smb.conf")
     c.wait("health only warns", lambda: c.run(2, "cotdb health").stdout.startswith("WARNING: share-limited"), 60, 1)
-    assert "/archive" in cotdb(c, 2, "wait-serving")["note"]
+    assert "share-limited" in health_problems(c, 2) and "/archive" in cotdb(c, 2, "wait-serving")["note"]
     smbd.add_user(c.node(1))
     verifying.account_write(c)
     assert verifying.found(verifying.verify(c, "archive"))["share-limited"] == ["archive"]
@@ -189,6 +191,7 @@ def check_share_on_one_node(c):
     c.sh(2, "mkdir -p /archive /run/archive && bindfs /run/archive /archive")
     c.wait("health's fix has worked", lambda: cotdb(c, 2, "wait-serving")["note"] is None, 60, 1)
     assert "share-limited" not in c.output(2, "cotdb health", (0, 1, 2))
+    assert "share-limited" not in health_problems(c, 2)
     assert "share-limited" not in verifying.found(verifying.verify(c, "archive"))
     for k in 1, 2:
         c.sh(k, "cp /run/conf /etc/samba/smb.conf && umount --lazy /archive")
@@ -244,6 +247,7 @@ def check_other_commands(c):
 
 @pytest.mark.long
 @pytest.mark.seconds(1200)
+@tries("health/share-limited", "verify/share-limited")
 def test_guards(cluster):
     c = cluster(2, *OPTIONS)
     for check in (check_plan, check_many_clients, check_unreadable_conf, check_admin_decides, check_others_stay,

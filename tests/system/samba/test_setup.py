@@ -4,6 +4,7 @@ import shlex
 
 import pytest
 
+from fix_claims import tries
 from setting_up import DISTRIBUTION_CONF, SETUP, answer, begin, expect_no_finding, expect_serves, expect_verified, \
     prepare_by_hand, refuses, smbclient, smbd, ssh_allow, state, undo, user_add
 
@@ -18,6 +19,7 @@ def stops_before_writing(c, command, text):
     assert not c.sh(1, LISTENERS)
 
 
+@tries("check/no-resource")
 def test_a_share_serves(cluster):
     c = begin(cluster, 2)
     assert "run cotdb setup" in c.run(1, "cotdb check").stdout

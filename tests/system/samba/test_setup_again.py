@@ -6,6 +6,7 @@ import time
 
 import pytest
 
+from fix_claims import tries
 from setting_up import DISTRIBUTION_CONF, SETUP, answer, begin, expect_no_finding, expect_serves, expect_verified, \
     health_problems, killed_after_one_change, prepare_by_hand, refuses, smbclient, smbd, ssh_allow, state, user_add
 from operating import engines, places
@@ -264,6 +265,7 @@ def test_a_filesystem_of_an_earlier_cluster(cluster):
     assert "veto files = /.cotdb.lock/" in str(answer(c, 1, "cotdb setup --share all=/clusterfs --dry-run")["plan"])
 
 
+@tries("check/address-waits")
 def test_the_start_order_of_release_0_5_is_replaced(cluster):
     c = set_up(cluster)
     today = c.sh(1, PARTS)

@@ -7,6 +7,7 @@ import struct
 import pytest
 
 import smb2
+from fix_claims import tries
 from harness import build
 from operating import OUTSIDE
 from other_version import pretend_build
@@ -67,6 +68,7 @@ def expect_multichannel_off(c):
     assert not has_multichannel()
 
 
+@tries("check/no-durable-handles")
 def expect_announcement_reported(c):
     """What lets Windows use the witness service of an older Samba costs the durable handles of Samba 4.25"""
     for section in "projects", "global":

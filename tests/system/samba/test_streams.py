@@ -5,6 +5,7 @@ import json
 
 import pytest
 
+from fix_claims import tries
 from harness import cotdb_check
 
 NAME = "stream-ids-differ"
@@ -56,6 +57,7 @@ def expect_warning(c):
 
 
 @pytest.mark.long
+@tries("health/stream-ids-differ", "check/stream-ids-differ")
 def test_streams(cluster):
     # The modules about Samba are imported late: tests are also listed on machines that lack it
     from explorer import configure

@@ -6,6 +6,7 @@ import shlex
 
 import pytest
 
+from fix_claims import tries
 from link import Watch, plug, where
 from setting_up import answer, begin, prepare_by_hand, wait_problems
 
@@ -58,6 +59,7 @@ def forget(watches):
         watch.forget()
 
 
+@tries("check/address-retry", "check/address-link-check")
 def test_switch_restart(cluster):
     c = begin(cluster, 2)
     for k in NODES:

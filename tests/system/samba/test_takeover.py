@@ -6,6 +6,7 @@ import sys
 
 import pytest
 
+from fix_claims import tries
 from harness import SOURCE
 from setting_up import TAKE_OVER, answer, begin, expect_no_finding, expect_serves, password_set, prepare_by_hand, \
     refuses, smbclient, smbd, undo, user_add, wait_problems, write
@@ -149,6 +150,7 @@ def left_out(c, share):
 
 
 @pytest.mark.seconds(400)
+@tries("health/home-local", "usermod --home")
 def test_debians_smb_conf(cluster):
     c = begin(cluster, 2)
     for k in 1, 2:
@@ -227,6 +229,7 @@ def fix(c, k, rule, section, which=0):
 
 @pytest.mark.long
 @pytest.mark.seconds(1500)
+@tries("check/share-widened", "check/write-list-unused", "check/registry-copy", "check/restriction-lost")
 def test_check_finds_what_0_4_has_widened(cluster):
     old = release.old_release("0.4")
     c = begin(cluster, 2)

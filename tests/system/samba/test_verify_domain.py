@@ -2,6 +2,7 @@
 """`cotdb verify` in an Active Directory that demands signing: by NTLM, and by Kerberos with a password or a ticket."""
 import pytest
 
+from fix_claims import tries
 from verifying import account_write, expect_proved, found, verify
 from directory import DOMAIN, PASSWORD, REALM, Directory
 
@@ -18,6 +19,7 @@ user.get_named_ccache(settings, "FILE:/run/ticket")
 
 
 @pytest.mark.seconds(600)
+@tries("verify/name-unresolved", "net ads dns")
 def test_domain():
     with Directory(2, "--token", "3000") as c:
         c.configure("server signing = mandatory\n")

@@ -4,6 +4,7 @@ import re
 
 import pytest
 
+from fix_claims import tries
 from verifying import TESTS, account_write, configure, expect_proved, files, found, verify
 
 ONLY_LISTED = {**dict.fromkeys(TESTS, "not-tested"), "list": "passed"}
@@ -34,6 +35,7 @@ def test_nothing_is_written_where_it_would_stay(c):
     assert found(verify(c, "share")) == {"write-untested": ["share"], "access-differs": ["share"]}
 
 
+@tries("verify/delete-denied")
 def test_one_file_is_left_where_nothing_has_warned(c):
     """verify cannot examine a directory whose path has a variable"""
     c.sh(1, "install -d -m 1777 /clusterfs/smbuser")
@@ -50,6 +52,7 @@ def test_one_file_is_left_where_nothing_has_warned(c):
     assert found(verify(c, "share")) == {"delete-denied": ["share"], "access-differs": ["share"]}
 
 
+@tries("verify/reopen-denied")
 def test_drop_box(c):
     configure(c, (1, 2), "[share]\ncreate mask = 0444")
     report = verify(c, "share")
@@ -63,6 +66,7 @@ def test_drop_box(c):
     assert found(verify(c, "share")) == {"request-failed": ["share"]}
 
 
+@tries("verify/files-recycled")
 def test_recycle_bin(c):
     recycle = "[share]\nvfs objects = recycle\nrecycle:exclude = *.bak "
     configure(c, (1, 2), recycle)

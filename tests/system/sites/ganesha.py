@@ -13,6 +13,7 @@ import subprocess
 
 import base
 import build
+import fix_claims
 import nfs41
 from debian_root import DebianRoot
 from nfs41 import OK, opaque, words
@@ -112,6 +113,7 @@ class Lab:
         """Those of `cotdb check`, for these rules"""
         done = self.run("tests/system/sites/nfs-findings", text)
         assert done.returncode == 0, done
+        fix_claims.note_report("check", 0, [(line.split()[0], line) for line in done.stdout.splitlines()])
         return [line for line in done.stdout.splitlines() if not rules or line.split()[0] in rules]
 
     def single(self, text):

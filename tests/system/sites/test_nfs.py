@@ -7,6 +7,7 @@ import pytest
 
 import nfs_cluster
 import setting_up
+from fix_claims import tries
 from harness import build
 from nfs_cluster import AGENT, EXPORTS, FIRST, RECORDS, SECOND, holder, is_in_grace, move, wait_served
 from nfs_locks import Clients, node_loss, planned_work
@@ -120,6 +121,7 @@ def check_addresses(c):
 
 @pytest.mark.long
 @pytest.mark.seconds(900)
+@tries("check/nfs-locks", "check/nfs-exposes", "check/nfs-unchecked")
 def test_with_pcs(disk, cluster):
     c = cluster(2, *setting_up.OPTIONS, "--fs", disk)
     nfs_cluster.serve(c, has_pcs=True)

@@ -11,6 +11,7 @@ import pytest
 import ganesha
 import nfs41
 import nfs_files
+from fix_claims import tries
 from ganesha import ADDRESS, CLIENTS
 
 LONG = pytest.mark.long, pytest.mark.seconds(1800)
@@ -220,6 +221,7 @@ def test_servers_keep_their_address_and_grace_period(lab):
         assert own in (f"{ADDRESS}:2049", f"[::ffff:{ADDRESS}]:2049")
 
 
+@tries("check/nfs-exports", "check/nfs-ignored", "check/nfs-setting")
 def test_fixes(tmp_path):
     """Each finding ends when its fix is followed"""
     with ganesha.lab(tmp_path) as lab:

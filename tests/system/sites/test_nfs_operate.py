@@ -8,6 +8,7 @@ import pytest
 
 import nfs_cluster
 import setting_up
+from fix_claims import tries
 from harness import build
 from nfs_cluster import EXPORTS, FIRST, SECOND, holder, wait_served
 from operating import cotdb
@@ -149,6 +150,7 @@ def check_stopped_server(c):
 
 @pytest.mark.long
 @pytest.mark.seconds(1500)
+@tries("health/nfs-down", "crm_resource --cleanup", "crm_resource --constraints")
 def test_planned_work(c):
     for server in SERVERS:      # so that health is asked about a steady state
         c.set_meta(server, "failure-timeout", "1h")
@@ -230,6 +232,7 @@ def check_crashed_server(c):
 
 @pytest.mark.long
 @pytest.mark.seconds(600)
+@tries("check/failure-spreads", "check/nfs-directories")
 def test_findings(c):
     check_rules(c)
     check_other_rules(c)
@@ -335,6 +338,7 @@ def check_undo(c):
 
 @pytest.mark.long
 @pytest.mark.seconds(900)
+@tries("health/scripts-failing", "crm_resource --cleanup")
 def test_scripts(c):
     scripts_add(c)
     wait_problems(c, 1, seconds=90)

@@ -30,7 +30,7 @@ from machines import CLUSTER_NET, CannotStart, Machines, base
 
 sys.path.append(base.SOURCE + "/tests/system/cluster")
 
-import build, conf, example, smbd, used                                         # noqa: E401, E402
+import build, conf, example, fix_claims, smbd, used                             # noqa: E401, E402
 from harness import Cluster, expect, expect_equal, say, skip                    # noqa: E402, F401
 from inside import PCMK_ENV                                                     # noqa: E402
 
@@ -126,7 +126,9 @@ class Lab:
         self.fencings: list[tuple[int, float]] = []     # see Machines
 
     def run(self, k: int, command: str, timeout: float = 120) -> Any:
-        return machines.run(k, command, timeout)
+        done = machines.run(k, command, timeout)
+        fix_claims.note_command(k, command, done.stdout)
+        return done
 
     def spawn(self, k: int, name: str, command: str) -> None:
         """Start a shell command and go on; log(k, name) is its output."""
