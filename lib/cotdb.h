@@ -52,8 +52,7 @@ uint32_t cotdb_pnn(const struct cotdb *h);
  * a mount namespace of its own. Copied; NULL or "": none */
 int cotdb_set_root(struct cotdb *h, const char *folder);
 
-/* ---- requests that wait for their answer ------------------------------------------------------
- */
+/* ---- requests that wait for their answer ---- */
 
 struct cotdb_reply {
 	int32_t
@@ -80,8 +79,7 @@ int cotdb_control_send(struct cotdb *h, const struct cotdb_control *c);
  * in lib/control_own.def of its sources, and may be sent as any other */
 int cotdb_control_number(const char *name);
 
-/* ---- messages ----------------------------------------------------------------------------------
- */
+/* ---- messages ---- */
 
 /* Messages to srvid on this node are for this connection, too. -EREMOTEIO: refused */
 int cotdb_register(struct cotdb *h, uint64_t srvid);
@@ -91,8 +89,7 @@ int cotdb_deregister(struct cotdb *h, uint64_t srvid);
 int cotdb_message_send(struct cotdb *h, uint32_t pnn, uint64_t srvid, const void *data,
 		       size_t len_bytes);
 
-/* ---- events -------------------------------------------------------------------------------------
- */
+/* ---- events ---- */
 
 enum cotdb_event_type {
 	COTDB_EVENT_MESSAGE, /* srvid and data are set */
@@ -119,8 +116,7 @@ int cotdb_event_next(struct cotdb *h, struct cotdb_event *e);
 /* The same, but waits for one: at most timeout_ms (-1: for ever), then 0 */
 int cotdb_event_wait(struct cotdb *h, struct cotdb_event *e, int timeout_ms);
 
-/* ---- databases
- * ------------------------------------------------------------------------------------ */
+/* ---- databases ---- */
 
 #define COTDB_DB_VOLATILE   0x0U
 #define COTDB_DB_PERSISTENT 0x1U
@@ -203,8 +199,7 @@ int cotdb_read(struct cotdb_db *db, struct cotdb_key key, void **data, size_t *l
 int cotdb_each(struct cotdb_db *db, int (*each)(void *arg, const struct cotdb_record *r),
 	       void *arg);
 
-/* ---- transactions
- * --------------------------------------------------------------------------------- */
+/* ---- transactions ---- */
 
 /*
  * All changes to a persistent or replicated database are transactions: they happen on all nodes, or

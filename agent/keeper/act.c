@@ -85,8 +85,7 @@ static void kill_keeper(const struct process *keeper, int pidfd, uint64_t deadli
 	(void)process_wait(pidfd, deadline_ms);
 }
 
-/* ---- start
- * ------------------------------------------------------------------------------------------ */
+/* ---- start ---- */
 
 /* What a start sees of the daemons while they live, to tell of it when they have ended */
 struct seen {
@@ -405,8 +404,7 @@ int keeper_start(const struct keeper_options *o)
 	return code;
 }
 
-/* ---- status
- * --------------------------------------------------------------------------------------------- */
+/* ---- status ---- */
 
 /* Reads the run file, and asks the daemons if they run. The keeper may just start them again, beside a new
  * engine of the daemon, so they are asked again for a while. What keeper_health() says, or -errno */
@@ -468,9 +466,7 @@ int keeper_status(const struct keeper_options *o)
 	return health == KEEPER_WAITS ? KEEPER_EXIT_CLUSTER_WAITS : code;
 }
 
-/* ---- stop
- * ------------------------------------------------------------------------------------------------
- */
+/* ---- stop ---- */
 
 static void stop_keeper(const struct keeper_options *o, pid_t keeper, uint64_t deadline_ms)
 {
@@ -546,8 +542,7 @@ out:
 	return code;
 }
 
-/* ---- check
- * ------------------------------------------------------------------------------------------------ */
+/* ---- check ---- */
 
 int keeper_check(const struct keeper_options *o)
 {

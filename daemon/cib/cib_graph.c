@@ -81,8 +81,7 @@ static size_t point_of(struct cib_graph *g, const char *id)
 	return g->n_points++;
 }
 
-/* ---- what is in what ----------------------------------------------------------------------------
- */
+/* ---- what is in what ---- */
 
 static void members_add(struct cib_graph *g, size_t before, size_t then)
 {
@@ -133,8 +132,7 @@ static void tags_add(struct cib_graph *g, const xmlNode *tags)
 	}
 }
 
-/* ---- constraints --------------------------------------------------------------------------------
- */
+/* ---- constraints ---- */
 
 static bool is_start(const char *action)
 {
@@ -303,8 +301,7 @@ void cib_graph_free(struct cib_graph *g)
 	free(g);
 }
 
-/* ---- searching ----------------------------------------------------------------------------------
- */
+/* ---- searching ---- */
 
 static size_t first_edge(const struct cib_graph *g, size_t from)
 {

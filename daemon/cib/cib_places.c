@@ -46,8 +46,7 @@ static bool has_attr(const xmlNode *n, const char *name, const char *value)
 	return is != NULL && value != NULL && strcmp(is, value) == 0;
 }
 
-/* ---- which resources a constraint is about --------------------------------------------------------
- */
+/* ---- which resources a constraint is about ---- */
 
 /* Whether this resource, or one in it, has that id or is made of that template */
 static bool contains(const xmlNode *resource, const char *id)
@@ -143,8 +142,7 @@ bool cib_location_is_about(const struct cib *cib, const xmlNode *location,
 	       is_named(cib, p, attr_of(location, "rsc")) != NO;
 }
 
-/* ---- which nodes ------------------------------------------------------------------------------------
- */
+/* ---- which nodes ---- */
 
 static bool integer_parse(const char *text, long long *number)
 {
@@ -256,8 +254,7 @@ struct cib_value cib_param_on(const struct cib *cib, const struct cib_primitive 
 	return value;
 }
 
-/* ---- one resource on one node -----------------------------------------------------------------------
- */
+/* ---- one resource on one node ---- */
 
 struct place {
 	const struct cib *cib;
@@ -355,8 +352,7 @@ bool cib_bans(const struct cib *cib, const struct cib_primitive *p, const char *
 	return may_run(cib, p, node) == NO;
 }
 
-/* ---- with what it depends on ------------------------------------------------------------------------
- */
+/* ---- with what it depends on ---- */
 
 /* Whether cib->primitives[i] is marked, or has the relation to one that is; MAYBE without memory */
 static enum truth depends_on(const struct cib *cib, size_t i, enum cib_relation relation,

@@ -31,8 +31,7 @@ bool cib_location_is_about(const struct cib *cib, const xmlNode *location,
 			   const struct cib_primitive *p);
 const xmlNode *cib_rule_resolve(const struct cib *cib, const xmlNode *rule);
 
-/* ---- settings (cib_settings.c) ------------------------------------------------------------------
- */
+/* ---- settings (cib_settings.c) ---- */
 
 /* The CIB being read, with an index of ids. References can multiply a small input, so the number of settings is
  * limited. */

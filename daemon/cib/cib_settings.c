@@ -56,8 +56,7 @@ void *list_grow(void **list, size_t *n, size_t size)
 	return grown + (*n)++ * size;
 }
 
-/* ---- references ---------------------------------------------------------------------------------
- */
+/* ---- references ---- */
 
 static xmlNode *next_in_tree(xmlNode *n)
 {
@@ -139,8 +138,7 @@ static xmlNode *resolve(struct cib_reader *r, xmlNode *n, bool is_within)
 	return NULL;
 }
 
-/* ---- sets of name and value ---------------------------------------------------------------------
- */
+/* ---- sets of name and value ---- */
 
 struct ranked {
 	xmlNode *set;
@@ -226,8 +224,7 @@ out:
 	return error;
 }
 
-/* ---- operations ---------------------------------------------------------------------------------
- */
+/* ---- operations ---- */
 
 static int op_add(struct cib_reader *r, struct cib_primitive *p, xmlNode *o)
 {

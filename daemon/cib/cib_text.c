@@ -179,8 +179,7 @@ int cib_of_tree(const xmlNode *tree, struct cib **cib, char *error, size_t error
 	return cib_of_doc(doc, cib, error, error_size);
 }
 
-/* ---- files --------------------------------------------------------------------------------------
- */
+/* ---- files ---- */
 
 struct bytes {
 	char *data;

@@ -47,8 +47,7 @@
 #define ROUND_MS	  40   /* as long as a slow disk takes, and enough for dozens of opens */
 #define PROBE_BYTES	  9216 /* the largest jumbo frame in common use */
 
-/* ---- the core's time, and its output -----------------------------------------------------------
- */
+/* ---- the core's time, and its output ---- */
 
 static void engine_tick(void *data)
 {
@@ -126,8 +125,7 @@ void engine_leave(struct engine *e, enum reason why, const char *text)
 	engine_after_event(e);
 }
 
-/* ---- start -------------------------------------------------------------------------------------
- */
+/* ---- start ---- */
 
 static int32_t engine_terminated(int32_t signal, void *data)
 {

@@ -27,8 +27,7 @@
 struct cib_s;
 struct stonith_s;
 
-/* ---- pacemaker_fencer.c: what the fencer did, and requests to it ------------------------------
- */
+/* ---- pacemaker_fencer.c: what the fencer did, and requests to it ---- */
 
 /* An incarnation of a node whose fencing matters */
 struct fencer_node {
@@ -53,8 +52,7 @@ struct fencer {
 	guint look_timer;
 };
 
-/* ---- pacemaker_cib.c: the CIB, and this node's verdict over it ---------------------------------
- */
+/* ---- pacemaker_cib.c: the CIB, and this node's verdict over it ---- */
 
 struct topology {
 	struct cib_s *connection;
@@ -67,8 +65,7 @@ struct topology {
 	guint read_timer;
 };
 
-/* ---- pacemaker_program.c: programs of Pacemaker --------------------------------------------------
- */
+/* ---- pacemaker_program.c: programs of Pacemaker ---- */
 
 struct pacemaker;
 
@@ -79,8 +76,7 @@ struct program {
 	void (*ended)(struct pacemaker *p, int status); /* as of wait() */
 };
 
-/* ---- pacemaker_attribute.c: transient node attributes -------------------------------------------
- */
+/* ---- pacemaker_attribute.c: transient node attributes ---- */
 
 enum { ATTRIBUTE_STATE, ATTRIBUTE_GENERATION, ATTRIBUTE_LEADER, ATTRIBUTES };
 
@@ -93,8 +89,7 @@ struct attributes {
 	guint timer; /* begins the next try */
 };
 
-/* ---- pacemaker_addresses.c: addresses that move with smbd ---------------------------------------
- */
+/* ---- pacemaker_addresses.c: addresses that move with smbd ---- */
 
 struct addresses {
 	bool is_wanted; /* the engine understands them */
@@ -112,8 +107,7 @@ struct links {
 	guint timer; /* the CIB should have all that was handed over */
 };
 
-/* ---- pacemaker_standby.c: nodes that run no resources --------------------------------------------
- */
+/* ---- pacemaker_standby.c: nodes that run no resources ---- */
 
 struct standbys {
 	bool is_told[CIB_MAX_NODES]; /* by nodeid - 1, as the next one */
@@ -131,8 +125,7 @@ struct vetoes {
 	uint16_t of[CIB_MAX_NODES]; /* by nodeid - 1 */
 };
 
-/* ---- pacemaker.c
- * ----------------------------------------------------------------------------------- */
+/* ---- pacemaker.c ---- */
 
 struct pacemaker {
 	GMainLoop *loop;

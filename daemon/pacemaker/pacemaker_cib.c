@@ -96,8 +96,7 @@ void topology_members(struct pacemaker *p, struct cib_member *members, size_t n)
 	topology_judge(p);
 }
 
-/* ---- the connection -----------------------------------------------------------------------------
- */
+/* ---- the connection ---- */
 
 static int read_now(struct pacemaker *p)
 {

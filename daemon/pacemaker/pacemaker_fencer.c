@@ -93,8 +93,7 @@ static void tell_failed(struct pacemaker *p, struct fencer_node *n, const char *
 	pacemaker_send(&w);
 }
 
-/* ---- the history
- * ---------------------------------------------------------------------------------- */
+/* ---- the history ---- */
 
 static enum fence_state entry_state(int state)
 {
@@ -219,8 +218,7 @@ static gboolean look_again(gpointer arg)
 	return G_SOURCE_REMOVE;
 }
 
-/* ---- notifications
- * ---------------------------------------------------------------------------------- */
+/* ---- notifications ---- */
 
 static void on_fence(stonith_t *st, stonith_event_t *e)
 {
@@ -293,8 +291,7 @@ void fencer_disconnect(struct pacemaker *p, const char *why)
 	}
 }
 
-/* ---- what the engine asks for
- * ------------------------------------------------------------------------ */
+/* ---- what the engine asks for ---- */
 
 /* A node has one life at a time: an older incarnation of it is no longer waited for, because the
  * node is back with a new boot id. One whose request is under way is kept for the answer. */

@@ -41,8 +41,7 @@ struct standby_request {
 	guint step;
 };
 
-/* ---- what is -------------------------------------------------------------------------------------
- */
+/* ---- what is ---- */
 
 static void request_begin(struct pacemaker *p);
 
@@ -114,8 +113,7 @@ void standby_tell(struct pacemaker *p)
 							 standby_recheck, p);
 }
 
-/* ---- what is wanted ------------------------------------------------------------------------------
- */
+/* ---- what is wanted ---- */
 
 static void step_add(struct standby_request *r, const char *program, ...)
 {

@@ -128,8 +128,7 @@ static const struct supervise_ops supervisor_ops = {
 	.has_room = op_has_room,
 };
 
-/* ---- after every event
- * ---------------------------------------------------------------------------- */
+/* ---- after every event ---- */
 
 /* The engine must not accept a plan that is not on disk. Only a full disk is an exception, so that nodes that are all
  * full keep serving. */
@@ -141,8 +140,8 @@ static void persist_is_over(struct supervisor *s, int error)
 	past_written(&s->past, true);
 	if (error != 0)
 		log_error(
-		    "cannot save the last generation; %s; check the disk | dir=%s generation=%u "
-		    "error=%s",
+		    "cannot save the last generation; %s; check the disk | "
+		    "dir=%s generation=%u error=%s",
 		    ends_engine
 			? "restarting cotdb-engine, which disconnects this node's clients"
 			: "this node continues, but may wait for the wrong nodes at its next start",
@@ -295,8 +294,7 @@ void supervisor_after_event(struct supervisor *s)
 		timer_arm(s);
 }
 
-/* ---- signals
- * ---------------------------------------------------------------------------------------- */
+/* ---- signals ---- */
 
 static int32_t on_child(int32_t sig, void *data)
 {
@@ -349,8 +347,7 @@ static int signals_watch(struct supervisor *s)
 		   : 0;
 }
 
-/* ---- start and end
- * ------------------------------------------------------------------------------------ */
+/* ---- start and end ---- */
 
 int supervisor_begin(struct supervisor *s, struct start_error *e)
 {

@@ -308,8 +308,7 @@ static int32_t engine_readable(int32_t fd, int32_t revents, void *data)
 	return 0;
 }
 
-/* ---- start and end
- * -------------------------------------------------------------------------------- */
+/* ---- start and end ---- */
 
 uint64_t engine_boot_id_make(void)
 {
@@ -379,8 +378,8 @@ void engine_launch(struct supervisor *s)
 	if (rc == 0)
 		rc = loop_add(s->loop, en->fd, POLLIN, s, engine_readable);
 	if (rc != 0) {
-		log_error("cannot start cotdb-engine; retrying up to restart_limit times | path=%s "
-			  "error=%s",
+		log_error("cannot start cotdb-engine; retrying up to restart_limit times "
+			  "| path=%s error=%s",
 			  s->engine_path, strerror(-rc));
 		if (en->pid != 0)
 			engine_condemn(s, "cannot watch its socket");

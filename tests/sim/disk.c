@@ -95,8 +95,7 @@ void check_awaited(struct sim *s, const struct vengine *e)
 			    e->node->pnn, e->node->pfile.generation, e->node->pfile.n, i);
 }
 
-/* ---- what becomes of a disk -------------------------------------------------------------------
- */
+/* ---- what becomes of a disk ---- */
 
 /* The floor that a cold start would go by. The witness may still have one that was given up: a node's table or a late
  * write then removes it, and the commits since are among those that the witness lacks. */

@@ -267,8 +267,7 @@ void vfencer_watch(struct vengine *e, struct incarnation inc)
 	event_after(e->sim, sim_delay(e->sim, 500), vfencer_on_watch, e, copy, 0);
 }
 
-/* ---- the daemon as a resource -----------------------------------------------------------------
- */
+/* ---- the daemon as a resource ---- */
 
 /* Knows more of who was active */
 static bool vengine_is_newer(const struct vengine *a, const struct vengine *b)

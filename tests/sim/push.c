@@ -39,11 +39,10 @@ void check_pushed(struct sim *s, struct vengine *e, struct vpushed pushed[SIM_FI
 			continue;
 		r = vrecord_of(v, db, key);
 		if (!r->is_present || content_missing(p->content, r->body) >= 0)
-			sim_fail(
-			    s, "push",
-			    "node %u has not what node %u had pushed of db %u key %u before an "
-			    "answer",
-			    v->node->pnn, e->node->pnn, db, key);
+			sim_fail(s, "push",
+				 "node %u has not what node %u had pushed of db %u key %u "
+				 "before an answer",
+				 v->node->pnn, e->node->pnn, db, key);
 	}
 }
 

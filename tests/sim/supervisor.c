@@ -125,8 +125,7 @@ void vsupervisor_persist(struct sim *s, struct vnode *n, const struct core_past 
 	event_after(s, sim_delay(s, 300), vsupervisor_on_persist, n, p, n->supervisor.round);
 }
 
-/* ---- what supervisors say to each other -------------------------------------------------------
- */
+/* ---- what supervisors say to each other ---- */
 
 struct vannounce {
 	enum { VANNOUNCE_LEFT, VANNOUNCE_REVOKED, VANNOUNCE_ROSTER } kind;

@@ -57,8 +57,7 @@ uint64_t histogram_percentile(const struct histogram *h, double percent);
 void histogram_encode(struct writer *w, const struct histogram *h);
 int histogram_decode(struct cursor *c, struct histogram *h);
 
-/* ---- result ------------------------------------------------------------------------------------
- */
+/* ---- result ---- */
 
 struct bench_result {
 	const char *bench;
@@ -89,8 +88,7 @@ void bench_progress(const struct bench_options *o, struct progress *p, const cha
 		    uint32_t nodes, uint64_t operations);
 void bench_progress_end(const struct bench_options *o, struct progress *p);
 
-/* ---- the benchmarks: exit code -----------------------------------------------------------------
- */
+/* ---- the benchmarks: exit code ---- */
 
 int bench_ring(const struct bench_options *o);
 int bench_fetch(const struct bench_options *o);

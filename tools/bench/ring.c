@@ -142,8 +142,7 @@ static void hello_send(struct ring_client *r, uint64_t now_ns)
 	r->next_hello_ns = now_ns + HELLO_NS;
 }
 
-/* ---- tokens ------------------------------------------------------------------------------------
- */
+/* ---- tokens ---- */
 
 static struct cotdb_key token_key(const struct ring_token *t)
 {
@@ -252,8 +251,7 @@ static void tokens_send_again(struct ring_client *r, uint64_t now_ns)
 	}
 }
 
-/* ---- the run
- * ------------------------------------------------------------------------------------- */
+/* ---- the run ---- */
 
 static void run_begin(struct ring_client *r, uint64_t run, uint64_t left_ns)
 {

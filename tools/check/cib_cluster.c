@@ -13,8 +13,7 @@
 
 #define MAX_NODEID 1024U
 
-/* ---- nodes ------------------------------------------------------------------------------------
- */
+/* ---- nodes ---- */
 
 static void check_member(const struct check *c, const struct cib_member *m)
 {
@@ -94,8 +93,7 @@ static void check_nodes(const struct check *c)
 		cib_findings_add(c->f, (enum cib_rule)waits, 0, "%s", text);
 }
 
-/* ---- fencing -----------------------------------------------------------------------------------
- */
+/* ---- fencing ---- */
 
 /* One time for all nodes, or one for each: "node1:0s;node2:10s" (get_action_delay_base()) */
 static uint64_t delay_base_ms(const char *value)

@@ -92,8 +92,8 @@ static void check_influence(const struct check *c, const struct cib_primitive *p
 		return;
 	cib_findings_add(c->f, CIB_RULE_FAILURE_SPREADS, 0, "%s lacks critical=false", p->id);
 	cib_findings_cure(c->f,
-			  "crm resource meta %s set critical false; with pcs: pcs resource meta %s "
-			  "critical=false",
+			  "crm resource meta %s set critical false; with pcs: pcs resource "
+			  "meta %s critical=false",
 			  cib_word(p->id).text, cib_word(p->id).text);
 }
 

@@ -14,8 +14,7 @@
 #include "fix_layout.h"
 #include "daemon/cib/cib_graph.h"
 
-/* ---- clone-max ------------------------------------------------------------------------------------
- */
+/* ---- clone-max ---- */
 
 void check_cure_clone_max(const struct check *c, const struct cib_primitive *p)
 {
@@ -70,8 +69,7 @@ static void check_clone_max(const struct check *c, const struct cib_primitive *c
 	}
 }
 
-/* ---- nodes without corosync -------------------------------------------------------------------------
- */
+/* ---- nodes without corosync ---- */
 
 /* The nodes of a bundle need no constraint: Pacemaker gives them the score -INFINITY for all other resources
  * (create_remote_resource() of Pacemaker) */
@@ -91,8 +89,7 @@ static void check_remote_nodes(const struct check *c, const struct cib_primitive
 	fix_add_remote_ban(c->f, cotdb->clone_id);
 }
 
-/* ---- maintenance ------------------------------------------------------------------------------------
- */
+/* ---- maintenance ---- */
 
 static void check_managed(const struct check *c, const struct cib_primitive *cotdb)
 {

@@ -29,8 +29,7 @@ bool check_is_known(const struct check *c, const char *id, const char *name, str
 	return v.open_set == NULL;
 }
 
-/* ---- the clone ----------------------------------------------------------------------------------
- */
+/* ---- the clone ---- */
 
 static const char *clone_value(const struct check *c, const struct cib_primitive *p,
 			       const char *name)
@@ -84,8 +83,7 @@ static void check_clone(const struct check *c, const struct cib_primitive *p)
 		cib_findings_add(c->f, CIB_RULE_NOTIFY, 0, "%s", p->clone_id);
 }
 
-/* ---- operations ---------------------------------------------------------------------------------
- */
+/* ---- operations ---- */
 
 /* The operation that Pacemaker uses for this action. Start and stop have the interval 0. */
 static const struct cib_op *op_of(const struct cib_primitive *p, const char *name)
@@ -163,8 +161,8 @@ static void check_monitors(const struct check *c, const struct cib_primitive *p)
 		cib_findings_cure(
 		    c->f,
 		    "crm configure monitor %s %ds:%ds && crm configure set %s.monitor.on-fail "
-		    "fence; with pcs: pcs resource op add %s monitor interval=%ds timeout=%ds "
-		    "on-fail=fence",
+		    "fence; with pcs: pcs resource op add %s monitor "
+		    "interval=%ds timeout=%ds on-fail=fence",
 		    id.text, LAYOUT_MONITOR_S, LAYOUT_MONITOR_TIMEOUT_S, id.text, id.text,
 		    LAYOUT_MONITOR_S, LAYOUT_MONITOR_TIMEOUT_S);
 	else
@@ -267,8 +265,7 @@ void check_smbd_resource(const struct check *c, const struct cib_primitive *p)
 	check_start_retry(c, p);
 }
 
-/* ---- parameters ---------------------------------------------------------------------------------
- */
+/* ---- parameters ---- */
 
 /* Returns whether the parameter is valid. The text that this stores in options does not stay valid. */
 static bool check_option(const struct check *c, const struct cib_primitive *p, const char *name,

@@ -278,8 +278,8 @@ static void places_judge(const struct search *s, const struct mounts *mounts,
 		nesting_judge(mounts, x, all);
 		if ((places[i] = export_place(mounts, x)) == NULL)
 			report(all, CIB_RULE_NFS_UNCHECKED, 0,
-			       "the export %.100s needs an absolute path, and the FSAL VFS, XFS or "
-			       "CEPH",
+			       "the export %.100s needs an absolute path, and the FSAL VFS, "
+			       "XFS or CEPH",
 			       name_of(x));
 		else if (path_is_below(own[0], places[i]) || path_is_below(own[1], places[i]))
 			report(all, CIB_RULE_NFS_EXPOSES, 0, "the export %.100s contains %.100s",

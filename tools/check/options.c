@@ -100,8 +100,8 @@ static void difference_name_fix(const struct cib_primitive *p, enum option_id id
 	cib_findings_cure(
 	    f,
 	    "a restarted node cannot join the others, so restart all nodes at once, which "
-	    "disconnects the clients: crm_resource --restart -r %s; with pcs: pcs resource restart "
-	    "%s",
+	    "disconnects the clients: crm_resource --restart -r %s; with pcs: pcs "
+	    "resource restart %s",
 	    clone.text, clone.text);
 }
 

@@ -50,8 +50,7 @@ static bool matches(const char *text, const char *const *patterns)
 	return *patterns != NULL;
 }
 
-/* ---- the rules: each gives the cause, or NULL -------------------------------------------------------
- */
+/* ---- the rules: each gives the cause, or NULL ---- */
 
 static const char *algorithm_of(const struct share *s)
 {
@@ -183,8 +182,7 @@ static void check_root(const struct share *s, uint32_t nodeid, struct cib_findin
 		cib_findings_add(f, CIB_RULE_ROOT_CLUSTERED, nodeid, "[%.80s]", name);
 }
 
-/* ---- all of smb.conf --------------------------------------------------------------------------------
- */
+/* ---- all of smb.conf ---- */
 
 static const struct mount *mount_of(const struct mounts *mounts, const char *path)
 {

@@ -127,8 +127,8 @@ static void cause_report(const struct votes *v, const char *needed, struct cib_f
 		      "corosync.conf by a quorum device or, with a fencing device, by two_node: 1";
 	} else if (v->corosync->n_members == 2 && own->qdevice_votes == 0) {
 		cause = "two_node is not set";
-		fix = "add a quorum device; or, with a fencing device, set two_node: 1 in the "
-		      "section "
+		fix = "add a quorum device; or, with a fencing device, set two_node: 1 "
+		      "in the section "
 		      "quorum " RELOAD;
 	} else {
 		cause = "too few votes would remain";

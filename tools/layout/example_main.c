@@ -118,8 +118,8 @@ static void head(const struct example *e, enum layout_tool tool)
 		     "Keep it: "
 		     "Pacemaker knows it.");
 	if (e->see == NULL)
-		puts("# Needed before: fencing, with a device for each node, and "
-		     "stonith-enabled=true.");
+		puts("# Needed before: fencing, with a device for each "
+		     "node, and stonith-enabled=true.");
 	printf(is_crm ? "# Resources that have these names already are replaced. The same for pcs "
 			"is in %s.pcs.\n\n"
 		      : "# It changes all at once, or nothing when something is wrong. The same "

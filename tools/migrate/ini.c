@@ -189,8 +189,8 @@ static void tunable_judge(struct migrate_item *i)
 		migrate_void(i, "ctdbd ignores it: the value must be only a number, without quotes "
 				"or a comment.");
 	else if (i->row->use == MIGRATE_NO_ADDRESSES)
-		migrate_void(i, "ctdbd ignores it: from 4.9 on, that is [failover] disabled in "
-				"ctdb.conf.");
+		migrate_void(i, "ctdbd ignores it: from 4.9 on, that is [failover] "
+				"disabled in ctdb.conf.");
 }
 
 void migrate_parse_tunables(struct migrate_config *c, const char *file, char *text)

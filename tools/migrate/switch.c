@@ -320,8 +320,8 @@ static void change_write(struct script *s)
 	FOR_EACH_CHILD (section, xmlDocGetRootElement(old->added), NULL)
 		FOR_EACH_CHILD (n, section, NULL)
 			text_list_add(&w->made, &w->mades, "%s", attr_of(n, "id"));
-	fputs("cotdb check --cib \"$cib\" || fail \"cotdb would not work like this, so nothing was "
-	      "changed\"\n",
+	fputs("cotdb check --cib \"$cib\" || fail \"cotdb would not work like this, so "
+	      "nothing was changed\"\n",
 	      s->out);
 	if (old->starts_smbd)
 		fputs("for node in $offline; do\n"
@@ -386,8 +386,8 @@ static void databases_write(struct script *s)
 	      "    cotdb begin || cotdb accept-loss --yes || true\n"
 	      "done >/dev/null 2>&1\n"
 	      "cotdb migrate --databases --replace \"$dbdir/persistent\" ||\n"
-	      "    fail \"do not start Samba yet: run this script again, or go back with "
-	      "--give-up\"\n"
+	      "    fail \"do not start Samba yet: run this script again, or go "
+	      "back with --give-up\"\n"
 	      "crm_attribute --name " PENDING " --delete >/dev/null\n",
 	      s->out);
 }
@@ -498,8 +498,7 @@ static void back_write(struct script *s)
 	      "has p_cotdb cotdbd || fail \"the cluster has no resource p_cotdb\"\n"
 	      "if [ -n \"$1\" ] && [ \"$pending\" != none ]; then\n"
 	      "    fail \"cotdb has not imported ctdbd's databases: run this script without "
-	      "arguments, "
-	      "or with --give-up. If you have brought them over yourself: crm_attribute "
+	      "arguments, or with --give-up. If you have brought them over yourself: crm_attribute "
 	      "--name " PENDING " --delete\"\n"
 	      "fi\n"
 	      "for file in ${1:+\"$1\"/*.bak}; do\n"

@@ -35,14 +35,14 @@ static const char *client_fault(struct nfs_value client, const char *text, unsig
 		return client.text.len > HOST_NAME_LEN_MAX ? "is longer than 64 characters" : NULL;
 	case NFS_WORD_ADDRESS:
 		if (version <= 6 && strcmp(strchrnul(text, '/'), "/0") == 0)
-			return "has a prefix length that this Ganesha does not take; write * "
-			       "instead";
+			return "has a prefix length that this Ganesha does not take; "
+			       "write * instead";
 		return address_is_in_range(text) ? NULL : "has a number that is out of range";
 	case NFS_WORD_QUOTED:
 		return "must not be in quotes";
 	default:
-		return "is no address, network with a prefix length, host name, pattern or "
-		       "netgroup";
+		return "is no address, network with a prefix length, host name, "
+		       "pattern or netgroup";
 	}
 }
 

@@ -115,8 +115,8 @@ static const char *character_explain(const struct parser *p)
 		return "a quote is not closed";
 	if (p->braces == 0 && p->s->root.first == NULL && (p->at[0] == '/' || p->at[0] == '"') &&
 	    p->at[1] != '/' && p->at[1] != '*')
-		return "this is the format of the kernel's /etc/exports; Ganesha needs EXPORT "
-		       "blocks";
+		return "this is the format of the kernel's /etc/exports; Ganesha "
+		       "needs EXPORT blocks";
 	if ((unsigned char)*p->at > '~')
 		return "a character is not ASCII, such as a no-break space";
 	return "syntax error: a name or a closing brace is expected";

@@ -105,8 +105,8 @@ int addresses_balance(struct operation *o)
 	has_moves = json_object_array_length(moves) > 0;
 	if (code == 0 && !field_bool(o->report, "is_even", false))
 		say(o,
-		    "The addresses stay uneven: Pacemaker's constraints and scores allow no%s "
-		    "move%s.",
+		    "The addresses stay uneven: Pacemaker's constraints and scores "
+		    "allow no%s move%s.",
 		    has_moves ? " further" : "",
 		    is_gentle(o) ? " that resets nobody and restarts no other resource" : "");
 	else if (code == 0 && !(has_moves && is_dry_run(o)))

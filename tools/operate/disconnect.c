@@ -82,8 +82,7 @@ void disconnect_announce(const struct operation *o)
 
 	say(o,
 	    "Each kept connection is ended when it is idle and has nothing open. If some are left "
-	    "after %s%s, "
-	    "%s.",
+	    "after %s%s, %s.",
 	    grace != NULL ? grace : time_text(GRACE_MS, usual),
 	    grace != NULL && isdigit((unsigned char)grace[strlen(grace) - 1]) ? " s" : "",
 	    is_gentle(o) ? "this command stops"
@@ -405,8 +404,8 @@ static int force_run(struct emptying *e, struct wait *w)
 	}
 	say(o, "%s: clients reset by force: %s", e->name, field_text(e->report, "forced", "?"));
 	if (field_number(e->report, "forced", 0) > 0)
-		say(o, "If one of them was making a backup or a mirror, repeat that: it may lack "
-		       "files.");
+		say(o, "If one of them was making a backup or a mirror, repeat that: it "
+		       "may lack files.");
 	return code;
 }
 

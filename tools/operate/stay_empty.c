@@ -193,8 +193,7 @@ int stay_empty_end(struct operation *o, const struct cib_node *n)
 		say(o, "Let %s take service addresses again.", name);
 	else if ((code = attribute_change(o, false, "the node still stays empty")) == 0)
 		say(o,
-		    "%s may take service addresses again. To give it some: cotdb addresses "
-		    "balance",
+		    "%s may take service addresses again. To give it some: cotdb addresses balance",
 		    name);
 	return code;
 }

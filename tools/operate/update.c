@@ -181,8 +181,8 @@ bool all_may_restart(struct operation *o, const void *unused, struct verdict *v)
 			return never(
 			    v,
 			    "%s cannot start Samba %s beside the running version; put it on "
-			    "standby until the others are updated, and then run crm_resource "
-			    "--cleanup",
+			    "standby until the others are updated, and then "
+			    "run crm_resource --cleanup",
 			    n->name, smbd_claim_brief(installed_of(node)));
 	}
 	return are_ready;
@@ -268,8 +268,7 @@ static bool versions_print(const struct operation *o)
 		if (installed == NULL) {
 			say(o,
 			    "Note: %s does not report its version of Samba. If that has been "
-			    "updated, "
-			    "its smbd may not start again.",
+			    "updated, its smbd may not start again.",
 			    name);
 		} else if (!is_same(running, installed)) {
 			say(o, "%s runs Samba %s, and %s is installed.", name,

@@ -54,8 +54,8 @@ int cluster_read(struct setup *s)
 					   .patch_ms = command_change_ms() };
 	if (!pacemaker_read(&s->operation, &s->cib, error))
 		return tool_fail(s->t, TOOL_EXIT_FAILED,
-				 "%s; setup needs a running Pacemaker cluster (install.md, \"A new "
-				 "cluster\")",
+				 "%s; setup needs a running Pacemaker cluster (install.md, "
+				 "\"A new cluster\")",
 				 error);
 	s->node = command_output(WORDS("crm_node", "--name"));
 	if (s->node == NULL)

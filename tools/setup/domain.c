@@ -220,11 +220,10 @@ static void node_check(struct setup *s, bool is_member)
 		texts_add(is_member && local_is_prepared() ? &s->notes : &s->refusals,
 			  "add winbind to passwd and group in " NSSWITCH " of %s", s->node);
 	if (domain_realm(s) != NULL && !workgroup_find(s))
-		texts_add(
-		    is_member && local_is_prepared() ? &s->notes : &s->refusals,
-		    "%s finds no domain controller of %s; its name server must be one of that "
-		    "domain",
-		    s->node, domain_realm(s));
+		texts_add(is_member && local_is_prepared() ? &s->notes : &s->refusals,
+			  "%s finds no domain controller of %s; its name server must be one "
+			  "of that domain",
+			  s->node, domain_realm(s));
 }
 
 /* Whether --join agrees with the registry */

@@ -246,8 +246,8 @@ void old_server_compare(struct setup *s, const char *node, const char *digest)
 	else if (s->t->option[TOOL_OPTION_old_server] != NULL)
 		texts_add(&s->plan,
 			  "give up the old server of %s, which differs in its %s. That node gets "
-			  "the cluster's users and ids, so files on its own disks may get other "
-			  "owners",
+			  "the cluster's users and ids, so files on its own disks may "
+			  "get other owners",
 			  node, all);
 	else
 		setup_refuse(

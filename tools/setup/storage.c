@@ -310,11 +310,10 @@ static void lock_filesystem_check(struct setup *s)
 		    "shares; use a cluster filesystem (filesystems.md)",
 		    s->base.mount_point);
 	else if (strncmp(type, "nfs", 3) == 0)
-		texts_add(
-		    &s->notes,
-		    "%s is an NFS mount: a crash of its server may roll the data witness back "
-		    "(limits.md).",
-		    s->base.mount_point);
+		texts_add(&s->notes,
+			  "%s is an NFS mount: a crash of its server may roll the data "
+			  "witness back (limits.md).",
+			  s->base.mount_point);
 }
 
 static bool path_ends_with(const char *path, const char *end)

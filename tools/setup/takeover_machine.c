@@ -171,8 +171,8 @@ static void addresses_read(struct setup *s, const struct texts *words, struct te
 			setup_refuse(
 			    s,
 			    "with \"bind interfaces only\", the old server does not listen on %s, "
-			    "where "
-			    "%s would be; add %s to its \"interfaces\", or choose another address",
+			    "where %s would be; add %s to its \"interfaces\", or "
+			    "choose another address",
 			    a.nic, a.text, a.nic);
 		texts_add(addresses, "%s/%u", a.text, a.prefix);
 		texts_add_once(nics, a.nic);

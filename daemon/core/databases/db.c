@@ -153,8 +153,8 @@ static int db_told(struct core *c, struct member *m, const struct db_told *t)
 		m->has_other_db = true;
 		core_log(c, CORE_LOG_ERROR,
 			 "database type conflict: the member restarts its cotdb-engine without "
-			 "that database | db=%s flags=%u node=%s cluster_db=%s cluster_flags=%u "
-			 "reported_by=%s",
+			 "that database | db=%s flags=%u node=%s "
+			 "cluster_db=%s cluster_flags=%u reported_by=%s",
 			 t->name, t->flags, node_label(c, m->pnn).text, db->told->name,
 			 db->told->flags, node_label(c, db->teller).text);
 	}

@@ -165,8 +165,8 @@ static void wipe_agreed(struct core *c, struct db *db)
 	wipe_move(c, db, db->wipe.fsm.state == WIPE_WATCHED ? WIPE_NONE : WIPE_FROZEN,
 		  "all nodes agree");
 	core_log(c, CORE_LOG_NOTICE,
-		 "wipedb agreed: the database is emptied when the next generation begins | db=%s "
-		 "asked_by=%s",
+		 "wipedb agreed: the database is emptied when the next generation begins "
+		 "| db=%s asked_by=%s",
 		 db->name, node_label(c, asker).text);
 	view_restart(c, "wipedb was agreed");
 }

@@ -142,8 +142,8 @@ void core_peer_down(struct core *c, struct pnn pnn)
 	peer_silent(c, n);
 	n->is_held = false;
 	core_log(c, CORE_LOG_NOTICE,
-		 "data connection to a node is down; retrying while it is a member | peer=%s "
-		 "unacknowledged_bytes=%zu",
+		 "data connection to a node is down; retrying while it is a member "
+		 "| peer=%s unacknowledged_bytes=%zu",
 		 node_label(c, pnn).text, n->session.end - n->session.acked);
 	c->ops->status_changed(c->world);
 }

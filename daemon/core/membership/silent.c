@@ -62,8 +62,8 @@ static void silent_report(struct core *c)
 		;
 	inc = node_incarnation(c, v->member[i].pnn);
 	core_log(c, CORE_LOG_WARNING,
-		 "waiting for a member that does not answer; check cotdb on that node | node=%s "
-		 "waited_ms=%llu",
+		 "waiting for a member that does not answer; check cotdb on that node "
+		 "| node=%s waited_ms=%llu",
 		 node_label(c, inc.pnn).text, (unsigned long long)(core_now(c) - v->gather_ms));
 	if (c->config.allow_unfenced)
 		return;

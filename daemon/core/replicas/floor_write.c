@@ -18,11 +18,10 @@ void floor_write_error(struct core *c, const char *what, const char *error)
 
 	snprintf(text, sizeof(text), "%s: %s", what, error);
 	if (strcmp(text, all->writes.error) != 0)
-		core_log(
-		    c, CORE_LOG_ERROR,
-		    "%s; retrying; while a node is absent, commits and a cold start may wait | "
-		    "error=%s",
-		    what, error);
+		core_log(c, CORE_LOG_ERROR,
+			 "%s; retrying; while a node is absent, commits and a cold start may "
+			 "wait | error=%s",
+			 what, error);
 	memcpy(all->writes.error, text, sizeof(text));
 	c->ops->status_changed(c->world);
 }

@@ -78,8 +78,8 @@ int core_forget_loss(struct core *c, uint32_t db_id)
 void loss_give_up(struct core *c, struct core_floor *f)
 {
 	core_log(c, CORE_LOG_WARNING,
-		 "loss accepted: an older version of a database will be served | db=%s "
-		 "missing_version=%u.%llu",
+		 "loss accepted: an older version of a database will be served "
+		 "| db=%s missing_version=%u.%llu",
 		 f->name, f->floor.version.generation, (unsigned long long)f->floor.version.seq);
 	f->given_up = f->floor;
 	f->floor = (struct core_held){ 0 };

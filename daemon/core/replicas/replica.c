@@ -401,8 +401,8 @@ static void replica_lose(struct core *c, struct db *db, const struct core_held *
 	if (holders.n > 0)
 		core_log(c, CORE_LOG_ERROR,
 			 "a database is not served: the newest version is on a node that is "
-			 "offline or not active; start cotdb there | db=%s node=%s version=%u.%llu "
-			 "local_version=%u.%llu",
+			 "offline or not active; start cotdb there | db=%s "
+			 "node=%s version=%u.%llu local_version=%u.%llu",
 			 db->name, node_label(c, node_set_first(&holders)).text,
 			 floor->version.generation, (unsigned long long)floor->version.seq,
 			 r->content.generation, (unsigned long long)r->content.seq);

@@ -26,8 +26,8 @@ void transfer_begin(struct core *c, struct db *db, struct pnn source)
 	r->cookie = p.cookie =
 	    (uint64_t)c->active.generation << 32 | (uint32_t)++c->replicas->ticket;
 	core_log(c, CORE_LOG_NOTICE,
-		 "fetching a database from another node | db=%s node=%s local_version=%u.%llu%s "
-		 "version=%u.%llu",
+		 "fetching a database from another node | db=%s "
+		 "node=%s local_version=%u.%llu%s version=%u.%llu",
 		 db->name, node_label(c, source).text, r->content.generation,
 		 (unsigned long long)r->content.seq, r->content.is_damaged ? " (damaged)" : "",
 		 r->coming.generation, (unsigned long long)r->coming.seq);

@@ -141,8 +141,8 @@ static void exit_now(struct supervise *s, const char *cause)
 static void retire_give_up(struct supervise *s, const char *cause)
 {
 	supervise_log(s, CORE_LOG_ERROR,
-		      "%s; the other nodes cannot take over until this node is fenced | pnn=%u "
-		      "boot_id=%016llx",
+		      "%s; the other nodes cannot take over until this node is fenced "
+		      "| pnn=%u boot_id=%016llx",
 		      cause, s->config.pnn.v, (unsigned long long)s->boot_id);
 	s->is_exit_decided = true;
 	s->exit_reason = REASON_RETIRE_FAILED;

@@ -49,8 +49,8 @@ static void reset_report(const struct kept *k, const struct conn_place *p, uint3
 	if (n == 0)
 		return;
 	ctdb_address_text(&p->ip, ip);
-	log_warning("resetting connections that cannot be kept: %s | address=%s node=%s "
-		    "connections=%zu",
+	log_warning("resetting connections that cannot be kept: %s | "
+		    "address=%s node=%s connections=%zu",
 		    why, ip, event.node, n);
 	journal_add(&event, "%zu connection%s to %s on %s reset: %s", n, n == 1 ? "" : "s", ip,
 		    event.node, why);
@@ -222,8 +222,8 @@ void kept_address_left(struct kept *k, const struct ctdb_address *ip)
 	p->kept.proved_arrivals =
 	    p->arrivals - 1; /* the arrival may have overtaken the departure */
 	ctdb_address_text(ip, text);
-	log_notice("keeping the connections to a service address that has left | address=%s "
-		   "connections=%zu",
+	log_notice("keeping the connections to a service address that has left "
+		   "| address=%s connections=%zu",
 		   text, n);
 }
 

@@ -30,8 +30,7 @@ enum {
 	HELPER_LIVED_MS = 10000,
 };
 
-/* ---- helpers -----------------------------------------------------------------------------------
- */
+/* ---- helpers ---- */
 
 static void helper_restart(void *data)
 {
@@ -109,8 +108,7 @@ void helper_status(const struct helper *h, struct helper_status *s)
 	memcpy(s->text, h->text, sizeof(s->text));
 }
 
-/* ---- supervisor --------------------------------------------------------------------------------
- */
+/* ---- supervisor ---- */
 
 static void supervisor_send(struct engine *e, const struct writer *w)
 {

@@ -114,8 +114,7 @@ static void pacemaker_started(struct helper *h)
 	pacemaker_tell_attributes(e);
 }
 
-/* ---- what it reports
- * -------------------------------------------------------------------------------- */
+/* ---- what it reports ---- */
 
 static int pacemaker_incarnation(struct cursor *c, struct incarnation *inc)
 {
@@ -397,8 +396,7 @@ static const struct channel_events pacemaker_events = {
 	.opens_log = true,
 };
 
-/* ---- what the engine sends it
- * -------------------------------------------------------------------- */
+/* ---- what the engine sends it ---- */
 
 void pacemaker_open(struct engine *e)
 {

@@ -83,8 +83,8 @@ static bool reclock_ask(struct engine *e, enum ipc_type type)
 static bool request_end(struct reclock *r)
 {
 	if (r->requests_n == 0) {
-		log_error("ignoring an unexpected answer from cotdb-reclock; report a bug if this "
-			  "recurs");
+		log_error("ignoring an unexpected answer from cotdb-reclock; report a bug "
+			  "if this recurs");
 		return false;
 	}
 	memmove(&r->request[0], &r->request[1], --r->requests_n * sizeof(r->request[0]));

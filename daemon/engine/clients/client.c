@@ -30,8 +30,7 @@ static struct packet_header reply_header(const struct clients *s, uint32_t reqid
 	};
 }
 
-/* ---- packets to a client
- * ------------------------------------------------------------------------- */
+/* ---- packets to a client ---- */
 
 /* The only function that writes REPLY_ERROR */
 static void call_fail(struct client *cl, uint32_t reqid, enum answer_cause cause, const char *text)
@@ -109,8 +108,7 @@ void clients_message(struct engine *e, uint64_t client, uint64_t srvid, struct s
 	}
 }
 
-/* ---- packets from a client
- * ----------------------------------------------------------------------- */
+/* ---- packets from a client ---- */
 
 void client_call(struct client *cl, uint32_t reqid, const struct core_call *call)
 {
@@ -228,14 +226,13 @@ void client_take_packet(struct client *cl, struct slice packet)
 		break;
 	default: /* tunnels among them: no Samba program uses them */
 		cl->owner->counters.req_tunnel += h.operation == CTDB_REQ_TUNNEL;
-		log_info("dropped a packet of a type that clients do not send | ctdb_operation=%u "
-			 "pid=%d",
+		log_info("dropped a packet of a type that clients do not send "
+			 "| ctdb_operation=%u pid=%d",
 			 h.operation, (int)cl->pid);
 	}
 }
 
-/* ---- the view
- * ---------------------------------------------------------------------------------------- */
+/* ---- the view ---- */
 
 /* The node is active for the first time: the calls that were kept */
 static void held_release(struct clients *s)
@@ -330,8 +327,7 @@ static void clients_second(void *data)
 	engine_after_event(e);
 }
 
-/* ---- begin and end
- * ------------------------------------------------------------------------------- */
+/* ---- begin and end ---- */
 
 int clients_open(struct engine *e, const char *path)
 {

@@ -201,8 +201,7 @@ void clients_reap(struct clients *s);
 /* Ends all at once, for the end of the engine */
 void client_end_all(struct clients *s);
 
-/* ---- client_stream.c ---------------------------------------------------------------------------
- */
+/* ---- client_stream.c ---- */
 
 /* Room for a packet of that size (a multiple of 8) in the client's output, to be filled at once;
  * NULL: it will not be sent. */
@@ -222,8 +221,7 @@ void client_pause_for_peer(struct client *cl, uint32_t pnn);
 /* Whether a pause for lack of reading is over */
 bool client_has_drained(const struct client *cl);
 
-/* ---- client.c
- * ------------------------------------------------------------------------------------ */
+/* ---- client.c ---- */
 
 /* One whole packet of a client, lent until return. It may set cl->pause, or kill the client. */
 void client_take_packet(struct client *cl, struct slice packet);
@@ -237,8 +235,7 @@ void clients_tell_leader(struct clients *s);
 /* Lets the traverses of those go on whose output has drained (has_drained) */
 void clients_drained(struct clients *s);
 
-/* ---- client_service.c --------------------------------------------------------------------------
- */
+/* ---- client_service.c ---- */
 
 void clients_service_open(struct clients *s);
 /* A message to the daemon itself; called within the core's op */
@@ -263,8 +260,7 @@ bool client_takeover_begin(struct client *cl, struct slice data);
 /* Each second, and when addresses have moved: answers the runs that are over */
 void clients_takeovers_check(struct clients *s, uint64_t now_ms);
 
-/* ---- client_waits.c ----------------------------------------------------------------------------
- */
+/* ---- client_waits.c ---- */
 
 /* Each second: logs that calls wait */
 void client_waits_second(struct clients *s, uint64_t now_ms);
@@ -283,8 +279,7 @@ uint64_t client_crashes_recent(pid_t main_pid);
 /* Each second: if the file of a volatile database has been removed, kills the clients and stops the engine */
 void clients_check_files(struct clients *s);
 
-/* ---- client_socket.c
- * ------------------------------------------------------------------------------- */
+/* ---- client_socket.c ---- */
 
 /* Whether its process has another number in its own eyes than here: it is in another pid namespace
  */

@@ -152,8 +152,8 @@ void client_socket_restore(struct clients *s)
 	if (rc == 0)
 		rc = listener_replace(s, &next);
 	if (rc == 0)
-		log_warning("the socket for Samba was removed or replaced; created it again | "
-			    "socket=%s",
+		log_warning("the socket for Samba was removed or replaced; created it "
+			    "again | socket=%s",
 			    s->path);
 	else if (rc != s->path_error && rc == -EADDRINUSE)
 		log_error("another process has taken over the socket for Samba; new clients "

@@ -363,8 +363,8 @@ int cluster_open(struct engine *e)
 	if (rc != 0)
 		return rc;
 	if (c->local_nodeid == 0 || c->local_nodeid > CORE_MAX_NODES) {
-		log_error("this node's corosync nodeid is above %u; lower it in corosync.conf | "
-			  "nodeid=%u",
+		log_error("this node's corosync nodeid is above %u; lower it in "
+			  "corosync.conf | nodeid=%u",
 			  CORE_MAX_NODES, c->local_nodeid);
 		return -ERANGE;
 	}

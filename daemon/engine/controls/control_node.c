@@ -66,8 +66,7 @@ int32_t control_get_vnnmap(struct control_request *r, struct control_answer *a)
 	return 0;
 }
 
-/* ---- nodes
- * ------------------------------------------------------------------------------------------- */
+/* ---- nodes ---- */
 
 /* CTDB's flags for what a node is to us. Samba refuses to start when its own node is disconnected,
  * so this one never is: it waits for us instead. */
@@ -170,8 +169,7 @@ int32_t control_get_nodes_file(struct control_request *r, struct control_answer 
 	return nodemap_answer(r, a, false);
 }
 
-/* ---- time
- * -------------------------------------------------------------------------------------------- */
+/* ---- time ---- */
 
 /* A time of the monotonic clock as the wall clock shows it; 0 stays 0 */
 static struct ctdb_timeval wall_of(int64_t now_us, uint64_t now_ms, uint64_t then_ms)
@@ -209,8 +207,7 @@ int32_t control_uptime(struct control_request *r, struct control_answer *a)
 	return 0;
 }
 
-/* ---- settings
- * ---------------------------------------------------------------------------------------- */
+/* ---- settings ---- */
 
 int32_t control_reclock_try(struct control_request *r, struct control_answer *a)
 {
@@ -328,8 +325,7 @@ int32_t control_get_all_tunables(struct control_request *r, struct control_answe
 	return 0;
 }
 
-/* ---- statistics
- * -------------------------------------------------------------------------------------- */
+/* ---- statistics ---- */
 
 int32_t control_statistics(struct control_request *r, struct control_answer *a)
 {
@@ -414,8 +410,7 @@ int32_t control_confirm_off(struct control_request *r, struct control_answer *a)
 	return 0;
 }
 
-/* ---- what is Pacemaker's
- * ----------------------------------------------------------------------------- */
+/* ---- what is Pacemaker's ---- */
 
 int32_t control_pacemaker_decides(struct control_request *r, struct control_answer *a)
 {

@@ -135,8 +135,7 @@ int32_t control_check_pid_srvid(struct control_request *r, struct control_answer
 		   : control_refuse_as(a, ANSWER_PROCESS_GONE, "no such process with this srvid");
 }
 
-/* ---- on another node
- * ------------------------------------------------------------------------------- */
+/* ---- on another node ---- */
 
 /* A node that owes an answer about its processes */
 struct process_silence {

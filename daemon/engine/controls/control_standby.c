@@ -40,8 +40,7 @@ struct standby_wait {
 	enum standby wanted;
 };
 
-/* ---- what the command sees ------------------------------------------------------------------------
- */
+/* ---- what the command sees ---- */
 
 static bool client_is_ctdb(const struct client *cl)
 {
@@ -105,8 +104,7 @@ bool control_standby_is_here(const struct client *cl, uint32_t opcode)
 	}
 }
 
-/* ---- what it wants --------------------------------------------------------------------------------
- */
+/* ---- what it wants ---- */
 
 enum change { CHANGE_NONE, CHANGE_TO, CHANGE_REFUSED };
 
@@ -297,8 +295,7 @@ int32_t control_standby(struct control_request *r, struct control_answer *a)
 	return standby_ask(r, a, wanted, seconds, others, n_others);
 }
 
-/* ---- the end of this node --------------------------------------------------------------------------
- */
+/* ---- the end of this node ---- */
 
 static void leave_due(void *data)
 {

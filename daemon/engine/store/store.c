@@ -32,8 +32,7 @@
 enum { STORE_HASH_SIZE = 100001 };
 #define STORE_SPACE_START (64ULL << 20)
 
-/* ---- databases ---------------------------------------------------------------------------------
- */
+/* ---- databases ---- */
 
 struct store_db *store_db_by_id(struct store *s, uint32_t db_id)
 {
@@ -117,8 +116,7 @@ void store_db_close(struct engine *e, uint32_t db_id)
 	store_db_free(db);
 }
 
-/* ---- for the clients' controls -----------------------------------------------------------------
- */
+/* ---- for the clients' controls ---- */
 
 int store_db_path(struct engine *e, uint32_t db_id, const char **path)
 {
@@ -279,8 +277,7 @@ void store_stats(const struct engine *e, struct store_stats *stats)
 	*stats = e->store->stats;
 }
 
-/* ---- open, close -------------------------------------------------------------------------------
- */
+/* ---- open, close ---- */
 
 int store_open(struct engine *e)
 {

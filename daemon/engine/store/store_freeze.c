@@ -66,8 +66,8 @@ static void freeze_packet(struct channel *ch, enum ipc_type type, struct cursor 
 	if (type == IPC_WORK_FAILED && !cursor_text(c, text, sizeof(text)))
 		log_error("cannot freeze a database: %s; retrying | db=%s", text, w->frozen->name);
 	else
-		log_error("unknown or malformed message from cotdb-tdb-worker; restarting it | "
-			  "message_type=%d",
+		log_error("unknown or malformed message from cotdb-tdb-worker; restarting "
+			  "it | message_type=%d",
 			  (int)type);
 	channel_close(&w->channel);
 	store_worker_ended(&w->channel);

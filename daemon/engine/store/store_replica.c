@@ -210,8 +210,8 @@ static void job_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
 		job_done(w->store, x, -EIO, 0);
 	} else {
 		log_error("ignoring an unknown or malformed message from cotdb-tdb-worker; commits "
-			  "may hang; restart cotdb on this node, and report a bug if this recurs | "
-			  "message_type=%d",
+			  "may hang; restart cotdb on this node, and report a bug if this "
+			  "recurs | message_type=%d",
 			  (int)type);
 		return;
 	}

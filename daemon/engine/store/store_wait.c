@@ -24,8 +24,7 @@
 enum { WAIT_POLL_MS = 20, WAIT_POLL_MAX = 64 };
 #define WAIT_KEY_MAX (IPC_MAX - 8192)
 
-/* ---- the waits
- * ----------------------------------------------------------------------------------- */
+/* ---- the waits ---- */
 
 static struct store_wait *wait_find(struct store *s, struct store_db *db, struct slice key,
 				    uint32_t hash)
@@ -95,8 +94,7 @@ static uint8_t *wait_key_copy(const struct store_wait *x)
 	return key;
 }
 
-/* ---- by workers
- * ---------------------------------------------------------------------------------- */
+/* ---- by workers ---- */
 
 static void wait_assign(struct store *s)
 {
@@ -212,8 +210,7 @@ static const struct channel_events wait_events = {
 	.ended = wait_worker_ended,
 };
 
-/* ---- without workers
- * ----------------------------------------------------------------------------- */
+/* ---- without workers ---- */
 
 /* Tries the oldest; what is still busy, and what the core wants anew, goes to the end */
 static void wait_try(struct store *s, struct store_wait *x)
@@ -260,8 +257,7 @@ static void wait_arm(struct store *s)
 	s->is_poll_armed = true;
 }
 
-/* ---- for store.c and store_record.c
- * --------------------------------------------------------------------------------- */
+/* ---- for store.c and store_record.c ---- */
 
 int store_wait_add(struct store *s, struct store_db *db, struct slice key)
 {

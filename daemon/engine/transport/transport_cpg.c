@@ -41,8 +41,7 @@ void pair_wake(struct pair *p)
 	p->engine->has_output = true;
 }
 
-/* ---- the group ---------------------------------------------------------------------------------
- */
+/* ---- the group ---- */
 
 static struct pair *pair_of_cpg(cpg_handle_t handle)
 {
@@ -265,8 +264,7 @@ static int pairs_add(struct engine *e)
 	return 0;
 }
 
-/* ---- ops ---------------------------------------------------------------------------------------
- */
+/* ---- ops ---- */
 
 static int cpg_open(struct engine *e, const struct core_config *self)
 {

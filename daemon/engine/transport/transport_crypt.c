@@ -66,8 +66,7 @@ void crypt_free(struct crypt *c)
 	free(c);
 }
 
-/* ---- out ---------------------------------------------------------------------------------------
- */
+/* ---- out ---- */
 
 size_t crypt_seal(struct crypt *c, struct slice text)
 {
@@ -98,8 +97,7 @@ void crypt_sent(struct crypt *c, size_t len)
 	c->sealed.start += len;
 }
 
-/* ---- in ----------------------------------------------------------------------------------------
- */
+/* ---- in ---- */
 
 uint8_t *crypt_room(struct crypt *c, size_t *size)
 {

@@ -154,8 +154,7 @@ static void link_timed_out(void *data)
 	engine_after_event(e);
 }
 
-/* ---- input -------------------------------------------------------------------------------------
- */
+/* ---- input ---- */
 
 static int link_frame(const struct link *l, struct slice *frame)
 {
@@ -316,8 +315,7 @@ void link_resume(struct link *l)
 		link_poll(l, l->events | POLLIN);
 }
 
-/* ---- output ------------------------------------------------------------------------------------
- */
+/* ---- output ---- */
 
 /* What the socket gets next */
 static size_t link_next(struct link *l, struct slice run[2])
@@ -377,8 +375,7 @@ void link_output(struct link *l)
 	}
 }
 
-/* ---- the loop ----------------------------------------------------------------------------------
- */
+/* ---- the loop ---- */
 
 static int32_t link_ready(int32_t fd, int32_t revents, void *data)
 {

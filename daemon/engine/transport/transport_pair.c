@@ -49,8 +49,7 @@ static bool pair_send(struct pair *p, const struct writer *head, struct slice pa
 	return err == CS_OK;
 }
 
-/* ---- the link ----------------------------------------------------------------------------------
- */
+/* ---- the link ---- */
 
 static bool pair_greet(struct pair *p, uint64_t link, uint64_t answers)
 {
@@ -167,8 +166,7 @@ static void pair_got_hello(struct pair *p, struct slice message)
 		pair_up(p);
 }
 
-/* ---- input -------------------------------------------------------------------------------------
- */
+/* ---- input ---- */
 
 /* Gives the core the whole packets at the front, and cuts them off */
 static void pair_hand_over(struct pair *p, struct slice *bytes)
@@ -299,8 +297,7 @@ void pair_resume(struct pair *p)
 		p->taken = p->received;
 }
 
-/* ---- output ------------------------------------------------------------------------------------
- */
+/* ---- output ---- */
 
 static bool pair_send_data(struct pair *p, struct slice packets)
 {

@@ -48,8 +48,7 @@ void transport_bury(struct transport *t)
 	}
 }
 
-/* ---- connecting --------------------------------------------------------------------------------
- */
+/* ---- connecting ---- */
 
 static void peer_retry(void *data)
 {
@@ -186,8 +185,7 @@ void transport_address_left(struct transport *t, const char *address)
 	}
 }
 
-/* ---- what links report
- * --------------------------------------------------------------------------- */
+/* ---- what links report ---- */
 
 void transport_link_proved(struct link *l)
 {
@@ -256,8 +254,7 @@ void transport_link_closed(struct link *l, enum link_state was)
 		peer_retry_later(p);
 }
 
-/* ---- ops ---------------------------------------------------------------------------------------
- */
+/* ---- ops ---- */
 
 static int tcp_open(struct engine *e, const struct core_config *self)
 {

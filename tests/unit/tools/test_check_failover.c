@@ -104,12 +104,11 @@ static void asks_when_time_is_up(void **state)
 static struct cib *planned_read(void)
 {
 	static const char text[] =
-	    "<cib><configuration><nodes><node id=\"1\" uname=\"a\"/><node id=\"2\" "
-	    "uname=\"b\"/></nodes>"
+	    "<cib><configuration><nodes><node id=\"1\" uname=\"a\"/><node "
+	    "id=\"2\" uname=\"b\"/></nodes>"
 	    "<resources>" THREE IP("ip") "</resources><constraints>" ALL SERVED(
 		"ip") "</constraints></configuration><status><node_state id=\"1\" uname=\"a\" "
-		      "in_ccm=\"true\" "
-		      "crmd=\"online\" join=\"member\" "
+		      "in_ccm=\"true\" crmd=\"online\" join=\"member\" "
 		      "expected=\"member\"><lrm><lrm_resources>" RUNS("p") RUNS("q") RUNS("r")
 			  RUNS("s:0")
 			      RUNS("t") "</lrm_resources></lrm></node_state></status></cib>";

@@ -55,12 +55,11 @@ static void findings(void **state)
 		/* Only the engine knows of such an error */
 		{ "[" ACTIVE(0, "a",
 			     "'space':[{'folder':'/d','state':'short','write_error':'EIO'}]") "]",
-		  "low-space 1 on a: cannot write to /d: EIO|repair the disk or its filesystem; "
-		  "on "
+		  "low-space 1 on a: cannot write to /d: EIO|repair the disk or its filesystem; on "
 		  "that node: dmesg --level=err,crit\n" },
 		{ "[" ACTIVE(0, "a", LOST) "," ACTIVE(1, "b", LOST) "]",
-		  "database-lost 0 the newest version of x.tdb is on c|start cotdb on a node that "
-		  "has "
+		  "database-lost 0 the newest version of x.tdb is on c|start cotdb on a "
+		  "node that has "
 		  "it; or, only if that is impossible: cotdb accept-loss x.tdb\n" },
 		{ "[" ACTIVE(0, "a", STREAMS(0, "0:50")) "," ACTIVE(1, "b", STREAMS(1, "0:50")) "]",
 		  "" },
@@ -76,8 +75,8 @@ static void findings(void **state)
 		      1, "b",
 		      "'copies':[{'file':'f "
 		      "g','why':'damaged'},{'file':'h','is_acknowledged':true}]") "]",
-		  "database-copy 2 on b: f g|keep or remove the file with cotdb db; to inspect it, "
-		  "on "
+		  "database-copy 2 on b: f g|keep or remove the file with cotdb db; to "
+		  "inspect it, on "
 		  "that node: cotdb db show 'f g'\n" },
 	};
 

@@ -84,8 +84,8 @@ static void test_good(void **state)
 		"draining: 70 records handed over, 3 left\n",
 		"2 of 9 were incomplete",
 		"quorum   open\n",
-		("fencing  CLOSED  4 s    waiting until a departed node is fenced: node2(2) "
-		 "(fencing-pending)\n"),
+		("fencing  CLOSED  4 s    waiting until a departed node is "
+		 "fenced: node2(2) (fencing-pending)\n"),
 		"waiting for fencing of its previous run; it got it\n",
 		"n?[31m2",
 		("REFUSED\n5 s ago: ctdb stop from ctdb (pid 300): why\n"

@@ -400,8 +400,8 @@ static void restore_text(const struct restore *r)
 		     "--only 'SECRETS/*' restores the old one.");
 	/* net ads testjoin also passes with the previous password, with which no ticket can be read */
 	if (p->kind == KIND_SECRETS && (p->n > 0 || p->keeps_account))
-		puts("In a domain, check the machine account while winbindd runs: wbinfo "
-		     "--check-secret");
+		puts("In a domain, check the machine account while winbindd "
+		     "runs: wbinfo --check-secret");
 }
 
 static void restore_json(const struct restore *r, struct json_object *answer)

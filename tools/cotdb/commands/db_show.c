@@ -237,8 +237,8 @@ static void diff_text(const struct db_source *s, const struct diff *d)
 	struct table table;
 
 	if (d->is_partial)
-		printf("The live database is only partly restored: run the interrupted restore "
-		       "again.\n");
+		printf("The live database is only partly restored: run the "
+		       "interrupted restore again.\n");
 	if (d->empty_mappings > 0)
 		print_line(stdout,
 			   "The live %s has %zu empty records, whose SIDs winbindd cannot map: "

@@ -76,8 +76,8 @@ static void copy_compare(struct run *r, struct report *to, const struct migrate_
 	if (d.only_a + d.only_b + d.other == 0)
 		return;
 	note(r, to,
-	     "%s is %s, and was not used: %zu records are only in it, %zu are missing from it, %zu "
-	     "differ%s",
+	     "%s is %s, and was not used: %zu records are only in it, %zu are missing from "
+	     "it, %zu differ%s",
 	     copy->path, is_older ? "older" : "equally new, but different", d.only_a, d.only_b,
 	     d.other, is_older ? "" : "; see cotdb db diff");
 }
@@ -333,8 +333,8 @@ static char *failed_text(const struct run *r)
 		      "replaces them",
 		      to);
 	if (r->unreadable > 0)
-		fputs("; to continue without an unreadable file, name the other files instead of "
-		      "directories",
+		fputs("; to continue without an unreadable file, name the other files "
+		      "instead of directories",
 		      to);
 	if (fclose(to) != 0)
 		abort();

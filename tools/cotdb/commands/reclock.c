@@ -276,8 +276,7 @@ static int test_run(struct test *t, bool has_takeover)
 	if (!leader_holds(t))
 		return tool_fail(
 		    t->tool, TOOL_EXIT_FAILED,
-		    "the leader %s does not hold the recovery lock now; see cotdb status "
-		    "there",
+		    "the leader %s does not hold the recovery lock now; see cotdb status there",
 		    leader_name(t));
 	add_text(t->answer, "lock", field_text(t->status, "recovery_lock.path", ""));
 	json_object_object_add(t->answer, "tries", json_object_new_array());

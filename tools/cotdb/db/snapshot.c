@@ -155,8 +155,8 @@ static int snapshot_fail(const struct snapshot *s, int error)
 		why = "it is only partly restored; run the interrupted restore again";
 		break;
 	case HAS_STALLED:
-		why = "writing the backup stalled, and Samba cannot wait any longer; use a faster "
-		      "disk";
+		why = "writing the backup stalled, and Samba cannot wait any longer; use "
+		      "a faster disk";
 		break;
 	case EAGAIN:
 		why = "it was replaced meanwhile; try again";

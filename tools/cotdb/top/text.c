@@ -122,8 +122,8 @@ static void lock_print(FILE *out, json *lock)
 	processes_print(out, "held by", field(lock, "holders"));
 	/* These wait on the same record: defer_open(), smbd_smb2_lock_try() */
 	if (field_count(lock, "holders") == 0 && field(lock, "inode") != NULL)
-		fputs("    held by another open of the file: a lease, a share mode or a byte-range "
-		      "lock\n",
+		fputs("    held by another open of the file: a lease, a share mode or "
+		      "a byte-range lock\n",
 		      out);
 	processes_print(out, "awaited by", field(lock, "waiters"));
 	if (field_number(lock, "more_waiters", 0) > 0)

@@ -173,8 +173,8 @@ static void each_rule(void **state)
 		{ "name=\"stop\" interval=\"0s\" timeout=\"60s\"",
 		  "name=\"stop\" interval=\"0s\" timeout=\"26s\"", CIB_RULE_COUNT },
 		{ "<nvpair name=\"recovery_lock\"",
-		  "<nvpair name=\"drain_timeout\" value=\"45s\" id=\"x\"/><nvpair "
-		  "name=\"recovery_lock\"",
+		  "<nvpair name=\"drain_timeout\" value=\"45s\" "
+		  "id=\"x\"/><nvpair name=\"recovery_lock\"",
 		  CIB_RULE_STOP_TIMEOUT },
 		{ "failure-timeout", "migration-threshold", CIB_RULE_START_RETRY },
 		{ "recovery_lock\" value=\"/clusterfs/.cotdb.lock\"", "port\" value=\"0\"",
@@ -195,16 +195,16 @@ static void each_rule(void **state)
 		{ "stonith-enabled\" value=\"true\"", "fencing-enabled\" value=\"false\"",
 		  CIB_RULE_FENCING_DISABLED },
 		{ "<nvpair name=\"stonith-enabled",
-		  "<nvpair name=\"fencing-enabled\" value=\"no\" id=\"f\"/><nvpair "
-		  "name=\"stonith-enabled",
+		  "<nvpair name=\"fencing-enabled\" value=\"no\" "
+		  "id=\"f\"/><nvpair name=\"stonith-enabled",
 		  CIB_RULE_FENCING_DISABLED },
 		{ "<nvpair name=\"stonith-enabled",
-		  "<nvpair name=\"fencing-enabled\" value=\"no\" id=\"f\"/><nvpair "
-		  "name=\"stonith-enabled",
+		  "<nvpair name=\"fencing-enabled\" value=\"no\" "
+		  "id=\"f\"/><nvpair name=\"stonith-enabled",
 		  CIB_RULE_FENCING_NAMES },
 		{ "<nvpair name=\"stonith-enabled",
-		  "<nvpair name=\"fencing-enabled\" value=\"yes\" id=\"f\"/><nvpair "
-		  "name=\"stonith-enabled",
+		  "<nvpair name=\"fencing-enabled\" value=\"yes\" "
+		  "id=\"f\"/><nvpair name=\"stonith-enabled",
 		  CIB_RULE_COUNT },
 	};
 
@@ -238,8 +238,8 @@ static void cures_of_operations(void **state)
 		  "p_cotdb op stop interval=0s on-fail=fence timeout=26s" },
 		/* what pcs would change besides */
 		{ "on-fail=\"fence\" id=\"p_cotdb-monitor-10s\"/>",
-		  "id=\"one\"/><op name=\"monitor\" interval=\"60s\" on-fail=\"fence\" "
-		  "id=\"two\"/>",
+		  "id=\"one\"/><op name=\"monitor\" interval=\"60s\" "
+		  "on-fail=\"fence\" id=\"two\"/>",
 		  CIB_RULE_MONITOR_ON_FAIL,
 		  "cibadmin --modify --xml-text '<op id=\"one\" on-fail=\"fence\"/>'" },
 	};

@@ -388,16 +388,16 @@ static void nodes_without_cotdb(void **state)
 	assert_kept_off(asymmetric, "<rsc_location id='a' rsc='c' node='n1' score='0'/>", "n2n3");
 	/* by what it has to be with, not by what it would rather be with, or what has to be with it */
 	assert_kept_off("",
-			OTHER_OFF_N3 "<rsc_colocation id='b' rsc='c' with-rsc='other' "
-				     "score='INFINITY'/>",
+			OTHER_OFF_N3 "<rsc_colocation id='b' rsc='c' "
+				     "with-rsc='other' score='INFINITY'/>",
 			"n3");
 	assert_kept_off("",
-			OTHER_OFF_N3 "<rsc_colocation id='b' rsc='c' with-rsc='other' "
-				     "score='100'/>",
+			OTHER_OFF_N3 "<rsc_colocation id='b' rsc='c' "
+				     "with-rsc='other' score='100'/>",
 			"");
 	assert_kept_off("",
-			OTHER_OFF_N3 "<rsc_colocation id='b' rsc='other' with-rsc='c' "
-				     "score='INFINITY'/>",
+			OTHER_OFF_N3 "<rsc_colocation id='b' rsc='other' "
+				     "with-rsc='c' score='INFINITY'/>",
 			"");
 	assert_kept_off(asymmetric,
 			"<rsc_location id='a' rsc='c'><rule id='r' score='100'><expression id='e' "

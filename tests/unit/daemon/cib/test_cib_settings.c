@@ -249,8 +249,8 @@ static void under_rules(void **state)
 		    ON_FAIL(IS_MONITOR " interval=\"11s\"/>")),
 		ROW('s', "on-fail", NULL, P(""), NULL, ON_FAIL(IS_MONITOR "/>")),
 		ROW('o', "on-fail", NULL, P(OPS(MONITOR("/>"))), NULL,
-		    ON_FAIL("<rsc_expression id=\"e\" class=\"ocf\" provider=\"cotdb\" "
-			    "type=\"smbd\"/>")),
+		    ON_FAIL("<rsc_expression id=\"e\" class=\"ocf\" "
+			    "provider=\"cotdb\" type=\"smbd\"/>")),
 		/* by the time: open, unless something else decides first */
 		ROW('o', "on-fail", NULL, P(OPS(MONITOR("/>"))), NULL, ON_FAIL(AT_NIGHT), "d"),
 		ROW('o', "on-fail", "stop", P(OPS(MONITOR(" on-fail=\"stop\"/>"))), NULL,

@@ -28,8 +28,7 @@
 #include "daemon/engine/space.h"
 #include "daemon/engine/store/store_scan.h"
 
-/* ---- store
- * ------------------------------------------------------------------------------------------- */
+/* ---- store ---- */
 
 bool store_has_room(struct engine *e, uint32_t db_id, uint32_t db_flags)
 {
@@ -235,8 +234,7 @@ void store_each_worker(struct engine *e, void (*f)(void *arg, enum store_work wo
 	(void)e, (void)f, (void)arg;
 }
 
-/* ---- corosync and helpers
- * ------------------------------------------------------------------------------ */
+/* ---- corosync and helpers ---- */
 
 static const struct cluster_node nodes[] = {
 	{ .pnn = 0, .nodeid = 1, .name = "node1", .address = "192.0.2.1" },
@@ -487,8 +485,7 @@ bool tickle_is_running(const struct tickle *t, const struct ctdb_address *ip)
 	return false;
 }
 
-/* ---- engine
- * -------------------------------------------------------------------------------------------- */
+/* ---- engine ---- */
 
 void engine_after_event(struct engine *e)
 {
