@@ -72,12 +72,14 @@ void worker_log_begin(struct tdb_context *tdb, struct slice records, uint64_t *l
 			    tdb_name(tdb), strerror(-rc));
 }
 
+/* Only the databases of persistent handles are worth a second writer of libtdb's format, and only their commits delete
+ * records (db_is_of_handles() in the engine). Users, secrets and all others are left to libtdb. */
 static int apply_logged(struct tdb_context *tdb, const struct core_change *change,
 			struct worker_apply *a)
 {
 	int rc;
 
-	a->has_checksum = inplace_map(a->map, tdb_fd(tdb), a->file_bytes) &&
+	a->has_checksum = change->deletes && inplace_map(a->map, tdb_fd(tdb), a->file_bytes) &&
 			  small_commit(tdb, a->map, change, &a->checksum);
 	if (a->has_checksum)
 		return 0;

@@ -10,7 +10,7 @@ import pytest
 from harness import base, build, cotdb_status
 
 DB = "cut.tdb"
-MOST_CALLS = 25
+MOST_CALLS = {"handles_persistent.tdb": 25, "other.tdb": 40}       # the first is written in place, the second by libtdb
 
 
 def pids(c, k, program):
@@ -78,23 +78,29 @@ def test_an_aborted_commit_is_not_finished(cluster):
     assert c.sh(2, f"ctdb pfetch {DB} user").strip() == "enabled"
 
 
-def test_system_calls_of_a_member(cluster):
-    """Checkpoints and the daemon's idle work are included."""
-    build.packages("strace")
-    c = cluster(3, "--no-pacemaker")
-    c.wait_active(1, 2, 3)
-    c.sh(1, "cotdb-bench commit --seconds=1")
+def calls_of_a_commit(c, db):
+    """Of node2, by their names. Checkpoints and the daemon's idle work are included."""
+    c.sh(1, f"cotdb-bench commit --db={db} --seconds=1")
     traced = c.sh(2, "pidof cotdb-engine cotdb-tdb-worker").split()
     tracer = c.start(2, "exec strace -q -c -U calls,name -o /run/calls" + "".join(f" -p {pid}" for pid in traced))
     for pid in traced:
         c.wait("it is traced", lambda pid=pid: c.sh(2, f"grep TracerPid /proc/{pid}/status").split()[1] != "0", 30)
     commits = 0
     while commits < 2000:
-        commits += json.loads(c.sh(1, "cotdb-bench commit --json --seconds=2"))["operations"]
+        commits += json.loads(c.sh(1, f"cotdb-bench commit --db={db} --json --seconds=2"))["operations"]
     c.sh(2, "pkill -INT -x strace")
     tracer.wait(30)
     table = c.sh(2, "cat /run/calls")
     calls = {name: int(n) / commits for n, name in re.findall(r"^ *(\d+) (\w+)$", table, re.M)}
     print(", ".join(f"{name} {n:.2f}" for name, n in calls.items()))
-    assert 1 <= calls["fdatasync"] < 1.1
-    assert calls["total"] <= MOST_CALLS
+    return calls
+
+
+def test_system_calls_of_a_member(cluster):
+    build.packages("strace")
+    c = cluster(3, "--no-pacemaker")
+    c.wait_active(1, 2, 3)
+    for db, most in MOST_CALLS.items():
+        calls = calls_of_a_commit(c, db)
+        assert 1 <= calls["fdatasync"] < 1.1
+        assert calls["total"] <= most

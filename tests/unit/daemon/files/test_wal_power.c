@@ -348,12 +348,29 @@ static void the_log_stays_when_a_sync_of_the_file_fails(void **state)
 	end();
 }
 
+static void only_handles_are_written_in_place(void **state)
+{
+	(void)state;
+	begin(1, NULL, nothing);
+	inplace_unmap(&map);
+	for (int is_of_handles = 0; is_of_handles <= 1; is_of_handles++) {
+		struct core_change change = change_make(0, false);
+
+		change.deletes = is_of_handles;
+		apply(&change);
+		assert_true(log_at != 0);
+		assert_int_equal(map.p != NULL, is_of_handles);
+	}
+	end();
+}
+
 int main(int argc, char **argv)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(every_loss_leaves_what_was_answered),
 		cmocka_unit_test(a_disk_that_lies_is_found_out),
 		cmocka_unit_test(a_commit_waits_for_the_disk_once),
+		cmocka_unit_test(only_handles_are_written_in_place),
 		cmocka_unit_test(the_log_stays_when_a_sync_of_the_file_fails),
 	};
 
