@@ -201,7 +201,7 @@ bool samba_channel_next(struct cursor *record, struct samba_channel *channel)
 }
 
 /* Like a lock, the record begins with its waiters, and may have nothing else. Samba 4.17 stores a session without a
- * channel for a moment while it ends (smbXsrv_session_remove_channel()), so callers have to try again. */
+ * channel until it has ended (smbXsrv_session_remove_channel()), so callers have to try again. */
 int samba_session_check(struct slice record)
 {
 	struct cursor in = cursor_of(record.p, record.len);

@@ -61,9 +61,12 @@ struct keeper_options {
 enum keeper_exit {
 	/* A start has failed because of what happened just then, such as the end of the daemon's engine */
 	KEEPER_TRY_AGAIN = 75,
-	KEEPER_EXIT_NOT_LISTENING, /* a start has timed out before smbd listened */
-	KEEPER_EXIT_CLOSES, /* a status: smbd has closed the connection, and no limit that was given explains that */
-	KEEPER_EXIT_CLUSTER_WAITS, /* a status: KEEPER_WAITS */
+	/* A start has timed out before smbd listened */
+	KEEPER_EXIT_NOT_LISTENING = 76,
+	/* A status: smbd has closed the connection, and no limit that was given explains that */
+	KEEPER_EXIT_CLOSES = 77,
+	/* A status: KEEPER_WAITS */
+	KEEPER_EXIT_CLUSTER_WAITS = 78,
 };
 
 /* Each prints one sentence and returns an OCF exit code or one of those, within timeout_ms.

@@ -205,8 +205,6 @@ def logs_make(ask):
 def packages_get(ask, tests):
     """Names all that is missing at once, but ends only if no test could do without it"""
     groups = [*GROUPS, *sorted({test.title.partition("/")[0] for test in tests} & set(OWN_GROUPS))]
-    if not ask.needs_root and os.getuid():
-        groups = [group for group in groups if group in ("build", "lint")]
     if why := build.missing(*groups):
         print(why, "Tests that need these will fail, or not run.", sep="\n", flush=True)
         if why := build.missing("build", *["sandbox", "samba"] * ask.needs_root):
@@ -242,7 +240,8 @@ def main(args):
         os.chmod(inst, 0o755)
         inputs = Inputs(SOURCE, in_release.sources(), build.BUILD, inst)
         build.build(inst)
-        results_make()
+        if not ask.verdict:
+            results_make()
         os.environ.update(SANDBOX_INST=inst, SANDBOX_BUILD=build.BUILD, COTDB_BUILD=build.BUILD)
         if not ask.resumes:
             tests *= ask.times

@@ -5,7 +5,9 @@ import os
 import shutil
 import signal
 import subprocess
+import tempfile
 import textwrap
+from pathlib import Path
 
 import pytest
 
@@ -68,12 +70,22 @@ def test_tiers_and_outcomes(tree):
     assert code == 1 and "it broke\n" in output and output.endswith("some/bad: exit code 3\n0 passed, 2 failed\n")
 
 
-def test_without_root(tree):
+@pytest.fixture
+def public_tree():
+    """In a directory of its own, which the test may give to another user"""
+    with tempfile.TemporaryDirectory(dir="/tmp") as directory:
+        tree = Tree(Path(directory))
+        tree.env["TMPDIR"] = directory
+        yield tree
+
+
+def test_without_root(public_tree):
+    tree = public_tree
     tree.script("unit/run", "echo 'left out here: a mount: it needs root'")
     tree.script("lint/run", "echo frob is not installed; exit 77")
     tree.script("system/some/test-cluster")
     tree.ran.touch()
-    subprocess.run(["chown", "-R", "nobody:", os.environ["TMPDIR"]], check=True)
+    subprocess.run(["chown", "-R", "nobody:", tree.env["TMPDIR"]], check=True)
     tree.env.pop("CI", None)
     assert tree.run("unit")[0] == 0     # root leaves nothing in the way
 
