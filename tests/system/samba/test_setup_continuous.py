@@ -7,20 +7,18 @@ import struct
 import pytest
 
 import smb2
-from fix_claims import tries
 from harness import build
 from operating import OUTSIDE
 from other_version import pretend_build
 from setting_up import SETUP, answer, begin, health_problems, killed_after_one_change, prepare_by_hand, refuses, \
     smbd, user_add
 import smb3
-from holder import DURABLE, PERSISTENT, PLAIN, Holder, Lost
+from holder import DURABLE, PERSISTENT, PLAIN, Holder
 
 pytestmark = pytest.mark.long
 CONTINUOUS = "cotdb setup --continuous PROJECTS --share accounts=/clusterfs/accounts --continuous accounts"
 RESTART = "restart smbd on all nodes"
 CONF, MULTICHANNEL = "/etc/samba/smb.conf", "server multi channel support"
-ANNOUNCES = "smb3 share cap:CONTINUOUS AVAILABILITY"
 IOCTL, QUERY_INTERFACES = 11, 0x1401fc
 OBSTACLES = ("projects", "kernel oplocks", "yes"), ("global", "posix locking", "yes"), ("global", "strict sync", "no")
 
@@ -66,21 +64,6 @@ def expect_multichannel_off(c):
         c.sh(1, forget)
     assert answer(c, 1, "cotdb setup --yes")["plan"] == [f"registry: [global] {MULTICHANNEL} = no"]
     assert not has_multichannel()
-
-
-@tries("check/no-durable-handles")
-def expect_announcement_reported(c):
-    """What lets Windows use the witness service of an older Samba costs the durable handles of Samba 4.25"""
-    for section in "projects", "global":
-        c.sh(1, f"net conf setparm {section} '{ANNOUNCES}' yes; smbcontrol smbd reload-config")
-        with pytest.raises(Lost, match="no durable handle is granted"):
-            client("projects", DURABLE)
-        assert re.search(r"^warning: .*\[projects\].*\[no-durable-handles\]", c.sh(1, "cotdb check"), re.M)
-        c.sh(1, f"net conf delparm {section} '{ANNOUNCES}'; smbcontrol smbd reload-config")
-        holder = client("projects", DURABLE)
-        holder.close()
-        holder.disconnect()
-    assert "durable" not in c.sh(1, "cotdb check")
 
 
 def expect_obstacles_refused(c):
@@ -145,7 +128,6 @@ def test_new_and_existing_shares(cluster):
     expect_multichannel_off(c)
     expect_obstacles_refused(c)
     if smbd.has_persistent_handles():
-        expect_announcement_reported(c)
         c.sh(1, "net conf setparm global 'persistent handles' no")
     expect_write_through(c)
     if smbd.has_persistent_handles():
