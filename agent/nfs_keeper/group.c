@@ -18,8 +18,10 @@
 enum message { HELLO = 'H', LEAVING = 'L', IN_GRACE = 'G', PING = 'P' };
 
 enum {
-	JOIN_MS = 1000,	 /* between two attempts */
-	HELLO_MS = 1000, /* a new member that is silent for so long counts as SOUND */
+	JOIN_MS = 1000, /* between two attempts */
+	/* Keepers of 0.6 send no HELLO, so a new member that is silent for so long counts as SOUND. That renews the others'
+	 * patience for minutes, so a failing server on a busy node must have time to answer. Below grace.c's EXPIRY_MS. */
+	HELLO_MS = 5000,
 };
 
 static struct group *group_of(cpg_handle_t cpg)
