@@ -142,7 +142,8 @@ def check_final_answer(c):
     """The start itself fails, rather than a later monitor, and Pacemaker tries again without a cleanup"""
     setting_up.write(c, nfs_cluster.exports_of_page().replace("RW;", "RO"), EXPORTS)
     c.sh(1, "crm_resource --restart -r p_ip1_nfs --timeout 30s || true", 120)
-    (failure,) = c.failures(1)
+    # crm_resource returns as soon as it sees the start in progress
+    (failure,) = c.wait("Pacemaker has a failure", lambda: c.failures(1), 20, 0.5)
     assert failure["task"] == "start" and "semicolon" in failure["exitreason"]
     setting_up.write(c, nfs_cluster.exports_of_page(), EXPORTS)
     wait_served(c, seconds=90)
