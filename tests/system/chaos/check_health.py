@@ -28,6 +28,8 @@ def spans(history: History) -> Iterator[Outage]:
     for r in history.requests:
         yield Outage(max(r.begin, answered.get(r.session, 0)), r.end, f"{r.session} waited for {r.verb} {r.lock}")
         answered[r.session] = r.end
+    for e in history.events["work"]:
+        yield Outage(e.begin, e.end, f"the resident of {e.words[0]} waited")
     visits = sorted(history.events["visit"], key=lambda e: e.words[0])
     for (name, is_ok), group in itertools.groupby(visits, lambda e: (e.words[0], e.words[1] == "ok")):
         row = list(group)

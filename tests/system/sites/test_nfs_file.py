@@ -59,7 +59,7 @@ def check_reloads(c):
         for _ in range(2):      # Ganesha reads the second text only when it has applied the first
             reload(c, exports().replace(right, wrong))
         assert statuses("more") == statuses("projects") == {nfs41.OK}
-    c.wait("health says so", lambda: "not reloaded: " in c.run(1, "cotdb health").stdout, 20, 1)
+    c.wait("health says so", lambda: "not reloaded: syntax error" in c.run(1, "cotdb health").stdout, 20, 1)
 
     writer = opened(c, FIRST, "projects/after-reload")
     reload(c, exports().replace("10.77.0.0/24", "192.0.2.0/24"))

@@ -54,8 +54,6 @@ def repeat(program, place):
             run(f"mkdir mirror; cd mirror; seq -f scan-%06g.pdf {NAMES} | xargs touch", directory)
         while not os.path.exists(sys.argv[1]):
             code, said = run(script.format(place), directory)
-            if "protocol negotiation failed" in said:   # it has connected in the instant of a move (doc/configure.md)
-                continue
             os.write(1, json.dumps({"program": program, "code": code, "is_whole": said.split()[-1:] == [str(wanted)],
                                     "said": said[:300]}).encode() + b"\n")
             time.sleep(random.uniform(0, BETWEEN_S if program != "mput" else 1))
