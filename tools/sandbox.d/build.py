@@ -48,6 +48,9 @@ class Teller:
             print(self.text, flush=True)
 
 
+LAST_LINES = 30     # of a failed step's output are shown
+
+
 def step(what, argv, cwd, log, on_line=None, **kw):
     env = {**os.environ, "PATH": PATH + ":" + os.environ.get("PATH", "")}
     env.pop("MAKEFLAGS", None)
@@ -62,7 +65,10 @@ def step(what, argv, cwd, log, on_line=None, **kw):
     if run.wait():
         log.flush()
         with open(log.name) as f:
-            sys.stderr.write("".join(f.readlines()[-30:]))
+            lines = f.readlines()
+        # make's other jobs go on after an error, and can push it out of the last lines
+        errors = [line for line in lines[:-LAST_LINES] if "error:" in line or "undefined reference" in line]
+        sys.stderr.write("".join(lines[-LAST_LINES:] + errors[:5]))
         die(f"{what} failed; all of it is in {log.name}")
 
 
