@@ -418,9 +418,7 @@ static bool is_rule_needed(const struct insertion *in, const struct layout_objec
 
 static void objects_keep(struct insertion *in, bool is_short)
 {
-	in->kept.object = calloc(in->plan.n + 1, sizeof(struct layout_object *));
-	if (in->kept.object == NULL)
-		abort();
+	in->kept.object = allocated(calloc(in->plan.n + 1, sizeof(struct layout_object *)));
 	for (size_t i = 0; i < in->plan.n; i++) {
 		struct layout_object *o = in->plan.object[i];
 		bool is_needed = true;
@@ -441,11 +439,10 @@ static void objects_keep(struct insertion *in, bool is_short)
 /* Adds the new addresses to the bans, and to the sets that exist; order and place are NULL if there are none. */
 static void constraints_extend(struct insertion *in, xmlNode *order, xmlNode *place, json *steps)
 {
-	xmlNode **bans = calloc(xmlChildElementCount(in->constraints) + 1, sizeof(xmlNode *));
+	xmlNode **bans =
+	    allocated(calloc(xmlChildElementCount(in->constraints) + 1, sizeof(xmlNode *)));
 	size_t n_bans = 0;
 
-	if (bans == NULL)
-		abort();
 	FOR_EACH_CHILD (n, in->constraints, "rsc_location")
 		if (!in->spec.is_active_passive && ban_pattern(n) != NULL &&
 		    cib_pattern_matches(ban_pattern(n), outermost(in->smbd)))
@@ -494,14 +491,13 @@ xmlDoc *addresses_insert(const struct cluster_state *state, const struct cib_pri
 	struct insertion in = { .state = state,
 				.smbd = smbd,
 				.doc = edit_copy(state->cib->doc),
-				.old = xmlHashCreate(0) };
+				.old = allocated(xmlHashCreate(0)) };
 	bool is_group = smbd->clone_id == NULL && smbd->group_id != NULL, is_short;
 	xmlNode *order = NULL, *place = NULL;
 	xmlDoc *after;
 
-	in.list = calloc(state->cib->n_primitives + SERVICE_ADDRESSES_MAX, sizeof(*in.list));
-	if (in.list == NULL || in.old == NULL)
-		abort();
+	in.list =
+	    allocated(calloc(state->cib->n_primitives + SERVICE_ADDRESSES_MAX, sizeof(*in.list)));
 	in.constraints = edit_section(in.doc, "constraints");
 	in.spec =
 	    (struct layout_spec){ .is_active_passive = is_group,

@@ -43,16 +43,13 @@ char *list_text(json *list)
 	const char *between = "";
 	char *text = NULL;
 	size_t len;
-	FILE *f = open_memstream(&text, &len);
+	FILE *f = text_stream_open(&text, &len);
 
-	if (f == NULL)
-		abort();
 	FOR_EACH_IN (one, list) {
 		fprintf(f, "%s%s", between, json_object_get_string(one));
 		between = ", ";
 	}
-	if (fclose(f) != 0)
-		abort();
+	text_stream_close(f);
 	return text;
 }
 

@@ -62,8 +62,7 @@ report(struct reports *all, enum cib_rule rule, unsigned int line, const char *f
 	}
 	if (all->n_of_rule[rule]++ >= REPORTS_MAX)
 		return;
-	if ((all->list = reallocarray(all->list, all->n + 1, sizeof(r))) == NULL)
-		abort();
+	all->list = allocated(reallocarray(all->list, all->n + 1, sizeof(r)));
 	all->list[all->n++] = r;
 }
 
@@ -265,11 +264,9 @@ static void places_judge(const struct search *s, const struct mounts *mounts,
 {
 	const char *const guarded[] = { s->exports, s->lock != NULL ? s->lock : s->exports };
 	char *own[] = { place_of(mounts, guarded[0]), place_of(mounts, guarded[1]) };
-	char **places = calloc(e->n + 1, sizeof(*places)), real[PATH_MAX];
+	char **places = allocated(calloc(e->n + 1, sizeof(*places))), real[PATH_MAX];
 	const struct mount *shared = mount_of(mounts, s->exports, real);
 
-	if (places == NULL)
-		abort();
 	for (size_t i = 0; i < e->n; i++) {
 		const struct nfs_export *x = &e->list[i];
 
@@ -350,14 +347,11 @@ static void host_free(void *host)
 /* Takes the name, and lends the result for as long as the tree lives. Each name is looked up once. */
 static const struct host *host_find(void **hosts, char *name)
 {
-	struct host *host = calloc(1, sizeof(*host)), **found;
+	struct host *host = allocated(calloc(1, sizeof(*host))), **found;
 	struct addrinfo *addresses;
 
-	if (host == NULL)
-		abort();
 	host->name = name;
-	if ((found = tsearch(host, hosts, host_compare)) == NULL)
-		abort();
+	found = allocated(tsearch(host, hosts, host_compare));
 	if (*found != host)
 		host_free(host);
 	else if ((host->error = getaddrinfo(name, NULL, NULL, &addresses)) == 0)

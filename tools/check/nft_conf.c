@@ -230,11 +230,7 @@ static bool table_is_as_listed(const char *file, const char *table, const char *
 
 static void file_report(struct nft_conf *c, const char *path, bool is_as_listed)
 {
-	struct nft_conf_file *grown = reallocarray(c->files, c->n + 1, sizeof(*grown));
-
-	if (grown == NULL)
-		abort();
-	c->files = grown;
+	c->files = allocated(reallocarray(c->files, c->n + 1, sizeof(*c->files)));
 	c->files[c->n++] = (struct nft_conf_file){ text_copy(path), is_as_listed };
 }
 
@@ -282,11 +278,9 @@ static void file_scan(struct search *s, const char *path)
 
 void nft_conf_read(const char *path, const char *include_dir, struct nft_conf *to)
 {
-	struct search *s = calloc(1, sizeof(*s));
+	struct search *s = allocated(calloc(1, sizeof(*s)));
 	size_t done = 0;
 
-	if (s == NULL)
-		abort();
 	*to = (struct nft_conf){ .n = 0 };
 	s->result = to;
 	s->top = path;

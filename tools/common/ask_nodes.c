@@ -9,6 +9,7 @@
 #include "lib/monotonic.h"
 #include "lib/status/ask.h"
 #include "lib/status/field.h"
+#include "text_list.h"
 
 static bool is_awaited(const struct node_answer *one)
 {
@@ -52,9 +53,7 @@ void ask_nodes(struct cotdb *h, struct json_object *status, const struct cotdb_c
 	int rc = 1;
 
 	a->n = field_count(status, "nodes");
-	a->of = calloc(a->n + 1, sizeof(*a->of));
-	if (a->of == NULL)
-		abort();
+	a->of = allocated(calloc(a->n + 1, sizeof(*a->of)));
 	for (size_t i = 0; i < a->n; i++) {
 		node_ask(h, *c, field_at(status, "nodes", i), &a->of[i]);
 		awaited += is_awaited(&a->of[i]);

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "lib/utf8.h"
+#include "text_list.h"
 
 size_t clean_character(const uint8_t *p, size_t left)
 {
@@ -24,8 +25,7 @@ void print_line(FILE *out, const char *format, ...)
 	va_list args;
 
 	va_start(args, format);
-	if (vasprintf(&text, format, args) < 0)
-		abort();
+	text = text_vformat(format, args);
 	va_end(args);
 	clean(text);
 	fprintf(out, "%s\n", text);
@@ -34,10 +34,8 @@ void print_line(FILE *out, const char *format, ...)
 
 void print_clean(FILE *out, const char *text)
 {
-	char *copy = strdup(text);
+	char *copy = text_copy(text);
 
-	if (copy == NULL)
-		abort();
 	clean(copy);
 	fputs(copy, out);
 	free(copy);

@@ -299,11 +299,9 @@ static char *command_text(const struct domain_dns *d)
 bool domain_dns_register(const struct domain_dns *d)
 {
 	struct domain_dns_list words = command_words(d, false);
-	const char **argv = calloc(words.n + 1, sizeof(*argv));
+	const char **argv = allocated(calloc(words.n + 1, sizeof(*argv)));
 	struct run r;
 
-	if (argv == NULL)
-		abort();
 	memcpy(argv, words.of, words.n * sizeof(*argv));
 	r = run_function(run_exec, argv, d->timeout_ms);
 	free(r.output);

@@ -16,6 +16,7 @@
 #include <wchar.h>
 #include <wctype.h>
 #include "lib/utf8.h"
+#include "text_list.h"
 
 /* Makes C.UTF-8 this thread's locale, and returns the previous one. Where C.UTF-8 was removed, only ASCII has cases. */
 static locale_t locale_enter(void)
@@ -32,10 +33,9 @@ static locale_t locale_enter(void)
 /* The caller frees the result. Bytes that are not in UTF-8 stay as they are. */
 static char *name_fold(struct slice name)
 {
-	char *folded = malloc(2 * name.len + MB_LEN_MAX), *to = folded; /* 2 bytes may become 3 */
+	char *folded = allocated(malloc(2 * name.len + MB_LEN_MAX)),
+	     *to = folded; /* 2 bytes may become 3 */
 
-	if (folded == NULL)
-		abort();
 	for (size_t i = 0; i < name.len;) {
 		uint32_t c = 0;
 		size_t n = utf8_character(name.p + i, name.len - i, &c);

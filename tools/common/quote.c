@@ -17,9 +17,7 @@ char *migrate_quote(const char *text)
 
 	if (len > 0 && strspn(text, plain) == len)
 		return text_copy(text);
-	quoted = malloc(5 * len + 3); /* a ' becomes '"'"' */
-	if (quoted == NULL)
-		abort();
+	quoted = allocated(malloc(5 * len + 3)); /* a ' becomes '"'"' */
 	to = quoted;
 	*to++ = '\'';
 	for (; *text != '\0'; text++) {

@@ -13,6 +13,7 @@
 #include "lib/fd.h"
 #include "lib/monotonic.h"
 #include "lib/text.h"
+#include "text_list.h"
 
 #define POLL_MS	  50U /* interval of checks on the output's size */
 #define DEATH_MS  20U /* short, because a child that hangs in a filesystem cannot be killed */
@@ -94,9 +95,7 @@ static void output_take(struct run *r)
 
 	if (output == NULL && r->error == 0)
 		r->error = errno;
-	r->output = realloc(output, r->len_bytes + len + 2);
-	if (r->output == NULL)
-		abort();
+	r->output = allocated(realloc(output, r->len_bytes + len + 2));
 	r->output[r->len_bytes] = '\0';
 	r->errors = memcpy(r->output + r->len_bytes + 1, errors, len + 1);
 	free(errors);

@@ -8,15 +8,12 @@
 
 void text_list_add(char ***list, size_t *n, const char *format, ...)
 {
-	char **longer = realloc(*list, (*n + 1) * sizeof(*longer));
 	va_list args;
 
-	if (longer == NULL)
-		abort();
+	*list = allocated(realloc(*list, (*n + 1) * sizeof(**list)));
 	va_start(args, format);
-	longer[(*n)++] = text_vformat(format, args);
+	(*list)[(*n)++] = text_vformat(format, args);
 	va_end(args);
-	*list = longer;
 }
 
 void text_list_free(char **list, size_t n)
@@ -28,11 +25,7 @@ void text_list_free(char **list, size_t n)
 
 char *text_copy(const char *text)
 {
-	char *copy = strdup(text);
-
-	if (copy == NULL)
-		abort();
-	return copy;
+	return allocated(strdup(text));
 }
 
 char *text_vformat(const char *format, va_list args)
@@ -53,4 +46,15 @@ char *text_format(const char *format, ...)
 	text = text_vformat(format, args);
 	va_end(args);
 	return text;
+}
+
+FILE *text_stream_open(char **text, size_t *len_bytes)
+{
+	return allocated(open_memstream(text, len_bytes));
+}
+
+void text_stream_close(FILE *stream)
+{
+	if (fclose(stream) != 0)
+		abort();
 }

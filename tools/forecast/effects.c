@@ -47,9 +47,7 @@ static void effects_add(const struct cib *cib, const struct transition *t, bool 
 		if (verb == NULL || (!is_first && strcmp(verb, "restart") == 0) ||
 		    is_listed(e, id.text, node) || !runs_now(cib, id.text, node))
 			continue;
-		e->list = reallocarray(e->list, e->n + 1, sizeof(*e->list));
-		if (e->list == NULL)
-			abort();
+		e->list = allocated(reallocarray(e->list, e->n + 1, sizeof(*e->list)));
 		e->list[e->n++] =
 		    (struct forecast_effect){ text_copy(id.text), text_copy(node), verb };
 	}

@@ -33,11 +33,9 @@ static bool is_numbered(const char *id)
 char **layout_address_ids(const struct layout_spec *spec)
 {
 	size_t n = spec->n_addresses, next = 1;
-	bool *is_taken = calloc(n + 1, sizeof(bool));
-	char **ids = calloc(n + 1, sizeof(char *));
+	bool *is_taken = allocated(calloc(n + 1, sizeof(bool)));
+	char **ids = allocated(calloc(n + 1, sizeof(char *)));
 
-	if (is_taken == NULL || ids == NULL)
-		abort();
 	for (size_t i = 0; i < n; i++) {
 		const char *id = spec->addresses[i].id;
 		unsigned long number =
@@ -163,11 +161,9 @@ static struct subnet subnet_of(const struct layout_address *a)
 
 size_t *layout_subnets(const struct layout_address *addresses, size_t n)
 {
-	struct subnet *subnets = calloc(n + 1, sizeof(*subnets));
-	size_t *numbers = calloc(n + 1, sizeof(*numbers)), n_subnets = 0;
+	struct subnet *subnets = allocated(calloc(n + 1, sizeof(*subnets)));
+	size_t *numbers = allocated(calloc(n + 1, sizeof(*numbers))), n_subnets = 0;
 
-	if (subnets == NULL || numbers == NULL)
-		abort();
 	for (size_t i = 0; i < n; i++) {
 		subnets[n_subnets] = subnet_of(&addresses[i]);
 		while (memcmp(&subnets[numbers[i]], &subnets[n_subnets], sizeof(*subnets)) != 0)
@@ -197,10 +193,9 @@ static void apart_sets_add(struct layout_plan *plan, const struct layout_spec *s
 			   char *const *ids)
 {
 	size_t *subnets = layout_subnets(spec->addresses, spec->n_addresses), n_sets = 0;
-	struct layout_object **last = calloc(spec->n_addresses, sizeof(struct layout_object *));
+	struct layout_object **last =
+	    allocated(calloc(spec->n_addresses, sizeof(struct layout_object *)));
 
-	if (last == NULL)
-		abort();
 	for (size_t i = 0; i < spec->n_addresses; i++) {
 		char *set[APART_MOST];
 		size_t before = set_before(ids, subnets, i, set);

@@ -299,8 +299,6 @@ enum layout_tool {
 char *layout_problem(const struct layout_plan *plan, enum layout_tool tool);
 
 void layout_print(FILE *out, const struct layout_plan *plan, enum layout_tool tool);
-/* Prints one object for crmsh or pcs */
-void layout_print_object(FILE *out, const struct layout_object *o, enum layout_tool tool);
 /* One line for a shell that adds this clone or constraint with crmsh or pcs; the caller's to free() */
 char *layout_command(const struct layout_object *o, enum layout_tool tool);
 /* Print the beginning and end of a shell script that makes all commands between them one transaction */

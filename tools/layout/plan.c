@@ -11,10 +11,7 @@
 
 static void *grown(void *list, size_t n, size_t size)
 {
-	list = reallocarray(list, n + 1, size);
-	if (list == NULL)
-		abort();
-	return list;
+	return allocated(reallocarray(list, n + 1, size));
 }
 
 void layout_set(struct layout_pairs *pairs, const char *name, const char *value)
@@ -44,10 +41,8 @@ void layout_pairs_free(struct layout_pairs *pairs)
 
 struct layout_object *layout_add(struct layout_plan *plan, enum layout_kind kind, const char *id)
 {
-	struct layout_object *o = calloc(1, sizeof(*o));
+	struct layout_object *o = allocated(calloc(1, sizeof(*o)));
 
-	if (o == NULL)
-		abort();
 	o->kind = kind;
 	o->id = text_copy(id);
 	plan->object = grown(plan->object, plan->n, sizeof(struct layout_object *));
@@ -190,10 +185,8 @@ char *layout_pattern(char *const *ids, size_t n)
 {
 	char *text = NULL;
 	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	FILE *out = text_stream_open(&text, &size);
 
-	if (out == NULL)
-		abort();
 	fputs("^(", out);
 	for (size_t i = 0; i < n; i++) {
 		fputs(i > 0 ? "|" : "", out);
@@ -201,8 +194,7 @@ char *layout_pattern(char *const *ids, size_t n)
 			fprintf(out, *c == '.' ? "[%c]" : "%c", *c);
 	}
 	fputs(")$", out);
-	if (fclose(out) != 0)
-		abort();
+	text_stream_close(out);
 	return text;
 }
 

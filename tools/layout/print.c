@@ -524,26 +524,18 @@ static void objects_print(FILE *out, const struct layout_object *const *list, si
 	}
 }
 
-void layout_print_object(FILE *out, const struct layout_object *o, enum layout_tool tool)
-{
-	objects_print(out, &o, 1, tool == LAYOUT_CRM);
-}
-
 char *layout_command(const struct layout_object *o, enum layout_tool tool)
 {
 	char *text = NULL;
 	size_t size;
-	struct line l = { .out = open_memstream(&text, &size),
+	struct line l = { .out = text_stream_open(&text, &size),
 			  .is_crm = tool == LAYOUT_CRM,
 			  .is_alone = true };
 
-	if (l.out == NULL)
-		abort();
 	if (l.is_crm)
 		put(&l, "crm configure");
 	(l.is_crm ? crm_put : pcs_put)(&l, o);
-	if (fclose(l.out) != 0)
-		abort();
+	text_stream_close(l.out);
 	return text;
 }
 

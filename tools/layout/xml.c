@@ -35,11 +35,7 @@ attr(xmlNode *n, const char *name, const char *format, ...)
 
 static xmlNode *child_add(xmlNode *parent, const char *name)
 {
-	xmlNode *n = xmlNewChild(parent, NULL, (const xmlChar *)name, NULL);
-
-	if (n == NULL)
-		abort();
-	return n;
+	return allocated(xmlNewChild(parent, NULL, (const xmlChar *)name, NULL));
 }
 
 /* Adds a child whose id is its parent's plus a suffix */
@@ -314,12 +310,10 @@ static void object_merge(struct merge *m, const struct layout_object *o)
 
 static char *merged(const struct layout_plan *plan, xmlNode *root, xmlNode *configuration)
 {
-	struct merge m = { .configuration = configuration, .by_id = xmlHashCreate(0) };
-	xmlBuffer *buffer = xmlBufferCreate();
+	struct merge m = { .configuration = configuration, .by_id = allocated(xmlHashCreate(0)) };
+	xmlBuffer *buffer = allocated(xmlBufferCreate());
 	char *text;
 
-	if (m.by_id == NULL || buffer == NULL)
-		abort();
 	index_add(&m, child_of(configuration, "resources"));
 	index_add(&m, child_of(configuration, "constraints"));
 	for (size_t i = 0; i < plan->n; i++)
@@ -354,10 +348,8 @@ char *layout_merge(const struct layout_plan *plan, const char *cib, size_t len)
 void layout_print_xml(FILE *out, const struct layout_plan *plan)
 {
 	static const char empty[] = "<configuration/>";
-	char *text = layout_merge(plan, empty, strlen(empty));
+	char *text = allocated(layout_merge(plan, empty, strlen(empty)));
 
-	if (text == NULL)
-		abort();
 	fputs(text, out);
 	free(text);
 }

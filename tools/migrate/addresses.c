@@ -4,6 +4,7 @@
 
 #include <stdlib.h>
 #include "tools/common/address_agent.h"
+#include "tools/common/text_list.h"
 
 /* The interface may come from a setting, which a problem then names */
 static void nic_add(struct migrate_writer *w, const struct migrate_address *a,
@@ -28,15 +29,13 @@ static void addresses_write(struct migrate_writer *w)
 {
 	const struct migrate_config *c = w->c;
 	const enum link_check check = address_agent_link_check();
-	struct layout_address *list = calloc(c->addresses, sizeof(*list));
+	struct layout_address *list = allocated(calloc(c->addresses, sizeof(*list)));
 	struct layout_spec spec = { .addresses = list,
 				    .n_addresses = c->addresses,
 				    .has_link_check =
 					check == LINK_CHECK_ON || check == LINK_CHECK_OFF };
 	struct layout_plan plan = { .n = 0 };
 
-	if (list == NULL)
-		abort();
 	for (size_t i = 0; i < c->addresses; i++)
 		list[i] =
 		    (struct layout_address){ .ip = c->address[i].ip, .prefix = c->address[i].bits };

@@ -14,6 +14,7 @@
 #include <unistd.h>
 #include "migrate.h"
 #include "tools/common/saved_text.h"
+#include "tools/common/text_list.h"
 
 #define MOST_BYTES (1U << 20)
 #define BASE	   "/etc/ctdb/"
@@ -77,9 +78,7 @@ static char *file_read(struct migrate_config *c, const char *directory, const ch
 		return NULL;
 	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC); /* a setting may name a file in /proc */
 	in = fd >= 0 ? fdopen(fd, "r") : NULL;
-	text = malloc(MOST_BYTES + 1);
-	if (text == NULL)
-		abort();
+	text = allocated(malloc(MOST_BYTES + 1));
 	len = in != NULL ? fread(text, 1, MOST_BYTES, in) : 0;
 	if (in == NULL || ferror(in))
 		wrong = strerror(errno);

@@ -12,6 +12,7 @@
 #include "tools/common/json_print.h"
 #include "old.h"
 #include "tools/common/tool.h"
+#include "tools/common/text_list.h"
 
 struct request {
 	struct migrate_spec spec;
@@ -35,9 +36,7 @@ static int filesystems_read(struct tool *t, struct request *r)
 	const size_t len = strlen(option);
 
 	r->spec.filesystems = r->filesystems =
-	    calloc((size_t)t->arguments.n + 1, sizeof(*r->filesystems));
-	if (r->filesystems == NULL)
-		abort();
+	    allocated(calloc((size_t)t->arguments.n + 1, sizeof(*r->filesystems)));
 	for (int i = 0; i < t->arguments.n; i++) {
 		const char *word = t->arguments.word[i], *id = NULL;
 
@@ -148,11 +147,9 @@ static int script_print(struct tool *t, struct migrate_config *c, struct migrate
 {
 	char *text = NULL;
 	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	FILE *out = text_stream_open(&text, &size);
 	int code;
 
-	if (out == NULL)
-		abort();
 	if (spec->directory == NULL)
 		spec->directory =
 		    old != NULL ? migrate_old_param(old, "ctdb_config_dir", MIGRATE_CONFIG_DIR)
@@ -162,8 +159,7 @@ static int script_print(struct tool *t, struct migrate_config *c, struct migrate
 		migrate_switch(old, spec, out);
 	else
 		migrate_write(c, spec, out);
-	if (fclose(out) != 0)
-		abort();
+	text_stream_close(out);
 	code = c->problems > 0 ? problems_print(t, c, old != NULL) : commands_print(t, text);
 	free(text);
 	return code;

@@ -13,6 +13,8 @@
 #include <search.h>
 #include <stdlib.h>
 
+#include "tools/common/text_list.h"
+
 #define AS_BEFORE  "cotdb migrate --smb-conf keeps it in smb.conf, if ctdb_manages_samba is true."
 #define NO_SERVICE "ocf:cotdb:smbd starts Samba's programs itself."
 #define NO_PROGRAM "cotdb's agent needs no such setting."
@@ -81,11 +83,7 @@ xmlNode *migrate_copy_to(xmlNode *parent, const xmlNode *element, bool is_deep)
 
 xmlNode *migrate_element_new(const struct migrate_old *old, const char *name)
 {
-	xmlNode *n = xmlNewDocNode(old->added, NULL, (const xmlChar *)name, NULL);
-
-	if (n == NULL)
-		abort();
-	return n;
+	return allocated(xmlNewDocNode(old->added, NULL, (const xmlChar *)name, NULL));
 }
 
 bool migrate_is_gone(const struct migrate_old *old, const xmlNode *n)
@@ -456,15 +454,11 @@ static void added_make(struct migrate_old *old)
 {
 	xmlNode *root;
 
-	old->added = xmlNewDoc((const xmlChar *)"1.0");
-	root = xmlNewDocNode(old->added, NULL, (const xmlChar *)"configuration", NULL);
-	if (old->added == NULL || root == NULL)
-		abort();
+	old->added = allocated(xmlNewDoc((const xmlChar *)"1.0"));
+	root = allocated(xmlNewDocNode(old->added, NULL, (const xmlChar *)"configuration", NULL));
 	(void)xmlDocSetRootElement(old->added, root);
-	old->tags = xmlNewChild(root, NULL, (const xmlChar *)"tags", NULL);
-	old->constraints = xmlNewChild(root, NULL, (const xmlChar *)"constraints", NULL);
-	if (old->tags == NULL || old->constraints == NULL)
-		abort();
+	old->tags = allocated(xmlNewChild(root, NULL, (const xmlChar *)"tags", NULL));
+	old->constraints = allocated(xmlNewChild(root, NULL, (const xmlChar *)"constraints", NULL));
 }
 
 bool migrate_old_find(struct migrate_old *old, const struct cib *cib, struct migrate_config *c)

@@ -88,6 +88,8 @@ void migrate_ties(struct migrate_old *old, const struct migrate_spec *spec);
 /* Writes those of old->constraints that crmsh and pcs say in few words, and takes them out; then the constraints of
  * the addresses */
 void migrate_ties_write(struct migrate_old *old, struct migrate_writer *w);
+/* Whether the primitive is, or is part of, a resource with addresses for clients */
+bool migrate_is_served(const struct migrate_old *old, const struct cib_primitive *p);
 /* The parameter service_addresses, the caller's to free(); "": it is not needed */
 char *migrate_cloned_addresses(const struct migrate_old *old);
 

@@ -38,10 +38,7 @@ void *migrate_grow(void *p, size_t n, size_t size)
 	/* The capacity doubles at each power of two */
 	if ((n & (n - 1)) != 0)
 		return p;
-	p = reallocarray(p, n != 0 ? 2 * n : 1, size);
-	if (p == NULL)
-		abort();
-	return p;
+	return allocated(reallocarray(p, n != 0 ? 2 * n : 1, size));
 }
 
 struct numbered {
@@ -58,14 +55,10 @@ static int numbered_order(const void *a, const void *b)
 
 size_t *migrate_number(void **names, const char *name)
 {
-	struct numbered *new = calloc(1, sizeof(*new) + strlen(name) + 1), **found;
+	struct numbered *new = allocated(calloc(1, sizeof(*new) + strlen(name) + 1)), **found;
 
-	if (new == NULL)
-		abort();
 	strcpy(new->name, name);
-	found = tsearch(new, names, numbered_order);
-	if (found == NULL)
-		abort();
+	found = allocated(tsearch(new, names, numbered_order));
 	if (*found != new)
 		free(new);
 	return &(*found)->number;

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "migrate.h"
+#include "tools/common/text_list.h"
 
 #define PUT_MOST (1U << 20) /* bytes */
 
@@ -42,11 +43,9 @@ static void take(struct shell *s, FILE *to)
 /* Where a variable was set last, in this file or in one before; NULL: nowhere */
 static const struct migrate_item *variable_find(struct shell *s, const char *name, size_t len)
 {
-	char *text = strndup(name, len);
+	char *text = allocated(strndup(name, len));
 	size_t number;
 
-	if (text == NULL)
-		abort();
 	number = *migrate_number(s->names, text);
 	if (number == 0)
 		number = *migrate_number(&s->c->by_variable, text);
@@ -124,11 +123,9 @@ static char *word_read(struct shell *s)
 {
 	char *text = NULL;
 	size_t size;
-	FILE *to = open_memstream(&text, &size);
+	FILE *to = text_stream_open(&text, &size);
 	bool is_whole = true;
 
-	if (to == NULL)
-		abort();
 	s->is_open = false;
 	while (is_whole && *s->p != '\0' && strchr(" \t\n;&|<>()", *s->p) == NULL) {
 		if (*s->p == '"' || *s->p == '\'') {
@@ -143,8 +140,7 @@ static char *word_read(struct shell *s)
 			take(s, to);
 		}
 	}
-	if (fclose(to) != 0)
-		abort();
+	text_stream_close(to);
 	if (is_whole)
 		return text;
 	free(text);
@@ -155,10 +151,8 @@ static void other_line(struct shell *s)
 {
 	size_t len = strcspn(s->p, "\n");
 	bool is_limit = strncmp(s->p, "ulimit", 6) == 0;
-	char *text = strndup(s->p, len);
+	char *text = allocated(strndup(s->p, len));
 
-	if (text == NULL)
-		abort();
 	migrate_add(s->c, MIGRATE_VARIABLE, s->file, s->line, is_limit ? "ulimit" : "",
 		    is_limit ? text + 6 + strspn(text + 6, " \t") : text, false);
 	free(text);
@@ -169,11 +163,9 @@ static void other_line(struct shell *s)
 static bool assignment_parse(struct shell *s, size_t len)
 {
 	unsigned int line = s->line;
-	char *name = strndup(s->p, len), *value;
+	char *name = allocated(strndup(s->p, len)), *value;
 	bool is_good;
 
-	if (name == NULL)
-		abort();
 	s->p += len + 1;
 	value = word_read(s);
 	is_good = value != NULL && s->put <= PUT_MOST;

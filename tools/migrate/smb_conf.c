@@ -89,9 +89,7 @@ static int file_read(struct file *f)
 						       : 0;
 
 	if (len == 0) {
-		f->text = calloc(1, (size_t)f->st.st_size + 1);
-		if (f->text == NULL)
-			abort();
+		f->text = allocated(calloc(1, (size_t)f->st.st_size + 1));
 		len = fd_read(fd, f->text, (size_t)f->st.st_size);
 	}
 	if (fd >= 0)
@@ -175,10 +173,8 @@ static char *section_make(const struct file *f, bool is_first)
 	char *text = NULL;
 	bool is_clean = true;
 	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	FILE *out = text_stream_open(&text, &size);
 
-	if (out == NULL)
-		abort();
 	fputs(HEADING "[Global]\n", out);
 	for (size_t i = 0; i < f->n_lines; i++) {
 		is_clean &= strpbrk(f->lines[i], "\\\n\r") == NULL;
@@ -189,8 +185,7 @@ static char *section_make(const struct file *f, bool is_first)
 			begins(f->lines[i], "clustering") ? "Clustering = yes" : f->lines[i]);
 	}
 	fputc('\n', out);
-	if (fclose(out) != 0)
-		abort();
+	text_stream_close(out);
 	if (is_clean)
 		return text;
 	free(text);
@@ -204,10 +199,8 @@ static char *text_make(const struct file *f, const char *first, const char *late
 	bool has_section = false, has_other = false;
 	char *text = NULL;
 	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	FILE *out = text_stream_open(&text, &size);
 
-	if (out == NULL)
-		abort();
 	for (const char *line = f->text; *line != '\0'; line = next_line(line)) {
 		if (begins(line, HEADING)) {
 			has_section = true;
@@ -219,8 +212,7 @@ static char *text_make(const struct file *f, const char *first, const char *late
 		}
 		(void)fwrite(line, 1, (size_t)(next_line(line) - line), out);
 	}
-	if (fclose(out) != 0)
-		abort();
+	text_stream_close(out);
 	if (!has_other)
 		return text;
 	free(text);
@@ -264,18 +256,15 @@ static char *with_agent(const struct file *f)
 	const bool has_modules = globals_have_modules(f->text);
 	char *text = NULL;
 	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	FILE *out = text_stream_open(&text, &size);
 
-	if (out == NULL)
-		abort();
 	for (const char *line = f->text; *line != '\0'; line = next_line(line)) {
 		fprintf(out, "%.*s\n", (int)strcspn(line, "\n"), line);
 		for (size_t i = 0; i < f->n_lines && begins(line, "[global]"); i++)
 			if (!has_modules || !begins(f->lines[i], "vfs objects"))
 				fprintf(out, "%s\n", f->lines[i]);
 	}
-	if (fclose(out) != 0)
-		abort();
+	text_stream_close(out);
 	return text;
 }
 

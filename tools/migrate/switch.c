@@ -276,11 +276,8 @@ static void failure_timeouts_write(struct script *s, bool is_back)
 	for (size_t i = 0; i < old->cib->n_primitives; i++) {
 		const struct cib_primitive *p = &old->cib->primitives[i];
 		const struct cib_value v = cib_meta(old->cib, p, "failure-timeout");
-		bool is_served = false;
 
-		for (size_t k = 0; k < old->serveds; k++)
-			is_served |= migrate_is_in(p, old->served[k].id);
-		if (!is_served || cib_address_param(p) == NULL || v.text != NULL ||
+		if (!migrate_is_served(old, p) || cib_address_param(p) == NULL || v.text != NULL ||
 		    v.open_set != NULL)
 			continue;
 		fputs("on \"$cib\" set_on", s->out);

@@ -178,11 +178,9 @@ static bool is_beneath(const struct migrate_old *old, const char *id, enum cib_r
 		       bool is_ctdbd)
 {
 	const struct cib *cib = old->cib;
-	bool *from = calloc(2 * cib->n_primitives, sizeof(bool)), *reached, is = false;
-	struct cib_graph *g = cib_graph_new(cib, relation);
+	bool *from = allocated(calloc(2 * cib->n_primitives, sizeof(bool))), *reached, is = false;
+	struct cib_graph *g = allocated(cib_graph_new(cib, relation));
 
-	if (from == NULL || g == NULL)
-		abort();
 	reached = from + cib->n_primitives;
 	for (size_t i = 0; i < cib->n_primitives; i++)
 		from[i] = migrate_is_in(&cib->primitives[i], id);
@@ -314,27 +312,30 @@ static bool address_note(struct migrate_old *old, const xmlNode *pair, enum side
 	return true;
 }
 
+bool migrate_is_served(const struct migrate_old *old, const struct cib_primitive *p)
+{
+	for (size_t i = 0; i < old->serveds; i++)
+		if (migrate_is_in(p, old->served[i].id))
+			return true;
+	return false;
+}
+
 /* cotdb follows no address in a clone by itself. IPaddr2 adds an instance's number to the last byte of the address. */
 char *migrate_cloned_addresses(const struct migrate_old *old)
 {
 	const struct cib *cib = old->cib;
 	char *text = NULL, shown[INET_ADDRSTRLEN];
 	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	FILE *out = text_stream_open(&text, &size);
 
-	if (out == NULL)
-		abort();
 	for (size_t i = 0; i < cib->n_primitives; i++) {
 		const struct cib_primitive *p = &cib->primitives[i];
 		const char *ip = cib_param(p, "ip").text,
 			   *most = cib_clone_meta(cib, p, "clone-max").text;
 		long n = most != NULL ? cib_score(most) : (long)cib->n_nodes;
-		bool is_served = false;
 		uint8_t bytes[4];
 
-		for (size_t k = 0; k < old->serveds; k++)
-			is_served |= migrate_is_in(p, old->served[k].id);
-		if (!is_served || p->clone_id == NULL || ip == NULL ||
+		if (!migrate_is_served(old, p) || p->clone_id == NULL || ip == NULL ||
 		    !cib_is_true(cib_param(p, "unique_clone_address").text, false) ||
 		    inet_pton(AF_INET, ip, bytes) != 1)
 			continue;
@@ -344,8 +345,7 @@ char *migrate_cloned_addresses(const struct migrate_old *old)
 				inet_ntop(AF_INET, bytes, shown, sizeof(shown)));
 		}
 	}
-	if (fclose(out) != 0)
-		abort();
+	text_stream_close(out);
 	return text;
 }
 

@@ -13,6 +13,7 @@
 #include <unistd.h>
 #include <sys/stat.h>
 #include "lib/fd.h"
+#include "tools/common/text_list.h"
 
 #define BYTE_ORDER_MARK "\xEF\xBB\xBF"
 
@@ -228,8 +229,7 @@ void nfs_conf_parse(struct nfs_conf *c, const char *text, size_t len, unsigned i
 		    c, 0, "the file of exports is UTF-16, or has NUL bytes; save it as UTF-8");
 	if (c->refusal[0] != '\0')
 		return;
-	if ((c->text = strndup(text, len)) == NULL)
-		abort();
+	c->text = allocated(strndup(text, len));
 	nfs_syntax_parse(&c->syntax, c->text + (strncmp(c->text, BYTE_ORDER_MARK, 3) == 0 ? 3 : 0));
 	if (c->syntax.fatal.line != 0)
 		nfs_conf_refuse(c, c->syntax.fatal.line, "%s", c->syntax.fatal.what);

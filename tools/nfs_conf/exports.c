@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tools/common/text_list.h"
+
 /* As clean_export_paths() */
 static char *path_trim(char *path)
 {
@@ -36,10 +38,8 @@ static int tag_compare(const void *a, const void *b)
 static const struct nfs_export *tree_add(void **tree, const struct nfs_export *x,
 					 int (*compare)(const void *, const void *))
 {
-	const struct nfs_export *const *found = tsearch(x, tree, compare);
+	const struct nfs_export *const *found = allocated(tsearch(x, tree, compare));
 
-	if (found == NULL)
-		abort();
 	return *found != x ? *found : NULL;
 }
 
@@ -86,8 +86,7 @@ struct nfs_exports nfs_exports_list(const struct nfs_conf *c)
 
 	NFS_EACH (node, &c->syntax.root)
 		n += nfs_is_block(node, "EXPORT");
-	if ((e.list = calloc(n + 1, sizeof(*e.list))) == NULL)
-		abort();
+	e.list = allocated(calloc(n + 1, sizeof(*e.list)));
 	NFS_EACH (node, &c->syntax.root) {
 		struct nfs_export *x = &e.list[e.n];
 

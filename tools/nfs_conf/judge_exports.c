@@ -8,6 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "tools/common/text_list.h"
+
 #define HOST_NAME_LEN_MAX 64
 /* From this version on, a client that one block names twice is an error */
 #define VERSION_WITHOUT_TWINS 9
@@ -55,11 +57,9 @@ static void client_judge(const struct nfs_judge *j, unsigned int line, struct nf
 			 void **seen)
 {
 	char *text = nfs_value_text(client, j->c->version),
-	     **found = tsearch(text, seen, text_compare);
+	     **found = allocated(tsearch(text, seen, text_compare));
 	const char *fault = client_fault(client, text, j->c->version);
 
-	if (found == NULL)
-		abort();
 	if (*found != text && j->c->version >= VERSION_WITHOUT_TWINS &&
 	    client.kind != NFS_WORD_NAME)
 		fault = "is named twice in one CLIENT";

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "lib/jenkins.h"
+#include "tools/common/text_list.h"
 
 #define ERROR_COMMENT "\n#cotdb error "
 #define N_HASHES      65536
@@ -79,8 +80,7 @@ char *nfs_judge_reload(struct nfs_conf *c, const char *running)
 	if (running != NULL && nfs_conf_is_blank(c))
 		nfs_conf_refuse(
 		    c, 0, "the file of exports is empty; to serve nothing, leave a comment in it");
-	if (fclose(e->out) != 0)
-		abort();
+	text_stream_close(e->out);
 	nfs_exports_free(&exports);
 	free(e);
 	return comments;

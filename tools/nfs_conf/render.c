@@ -13,6 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tools/common/text_list.h"
+
 /* It grants nothing. It keeps Ganesha from using its list of default clients, and Ganesha 9 from hiding an export whose
  * other CLIENT blocks exclude NFS 4 (export_check_options()). */
 #define NO_CLIENTS "CLIENT { Clients = *; } "
@@ -199,17 +201,14 @@ static char *default_clients_make(const struct nfs_conf *c)
 {
 	char *text = NULL;
 	size_t len;
-	FILE *out = open_memstream(&text, &len);
+	FILE *out = text_stream_open(&text, &len);
 
-	if (out == NULL)
-		abort();
 	if (c->defaults_block != NULL && has_clients(c->defaults_block, c->version))
 		NFS_EACH (node, c->defaults_block)
 			if (nfs_is_block(node, "CLIENT"))
 				copy_print(node, out);
 	fputs(NO_CLIENTS, out);
-	if (fclose(out) != 0)
-		abort();
+	text_stream_close(out);
 	return text;
 }
 
@@ -277,8 +276,7 @@ char *nfs_conf_render(struct nfs_conf *c, const char *address, const char *recor
 
 	if (c->refusal[0] != '\0')
 		return NULL;
-	if ((r.out = open_memstream(&text, &len)) == NULL)
-		abort();
+	r.out = text_stream_open(&text, &len);
 	r.default_clients = default_clients_make(c);
 	blocks_print(&r);
 	comments_print(&r);
@@ -287,8 +285,7 @@ char *nfs_conf_render(struct nfs_conf *c, const char *address, const char *recor
 				"the exports are larger than %d MiB once each has the defaults and "
 				"their clients",
 				NFS_RENDERED_MAX_BYTES >> 20);
-	if (fclose(r.out) != 0)
-		abort();
+	text_stream_close(r.out);
 	free(r.default_clients);
 	if (c->refusal[0] == '\0')
 		return text;

@@ -19,6 +19,7 @@
 #include <string.h>
 #include <strings.h>
 #include "value.h"
+#include "tools/common/text_list.h"
 
 #define BLANKS	" \t\r\n\f"
 #define SIGNS	"{}=;,"
@@ -251,8 +252,7 @@ static bool definitions_parse(struct parser *p, struct nfs_node *block, unsigned
 			p->token_line = begun.line;
 			return false;
 		}
-		if ((node = malloc(sizeof(*node))) == NULL)
-			abort();
+		node = allocated(malloc(sizeof(*node)));
 		*node = begun;
 		*link = node;
 		link = &node->next;

@@ -9,6 +9,8 @@
 #include <strings.h>
 #include <arpa/inet.h>
 
+#include "tools/common/text_list.h"
+
 #define DIGITS	"0123456789"
 #define LETTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ_"
 #define PLAIN	LETTERS DIGITS ".-"
@@ -120,11 +122,7 @@ static enum nfs_word_kind kind_of(const char *word)
 
 static char *text_of(struct nfs_text text)
 {
-	char *copy = strndup(text.p, text.len);
-
-	if (copy == NULL)
-		abort();
-	return copy;
+	return allocated(strndup(text.p, text.len));
 }
 
 enum nfs_word_kind nfs_word_kind(struct nfs_text word)

@@ -34,11 +34,7 @@
 
 static struct cib_follower *followers_read(const struct operation *o, size_t *n)
 {
-	struct cib_follower *list = cib_followers(o->state.cib, n);
-
-	if (list == NULL)
-		abort();
-	return list;
+	return allocated(cib_followers(o->state.cib, n));
 }
 
 static const char *why_of(const struct cib_follower *one)

@@ -71,8 +71,7 @@ static void watch_add(void *watches, struct slice name, const struct samba_proce
 	free(path);
 	if (list->n == SAME_PATH_MAX)
 		return;
-	if ((list->since_us = reallocarray(list->since_us, list->n + 1, sizeof(uint64_t))) == NULL)
-		abort();
+	list->since_us = allocated(reallocarray(list->since_us, list->n + 1, sizeof(uint64_t)));
 	list->since_us[list->n++] = w->booted_us + uptime_us;
 }
 

@@ -12,6 +12,7 @@
 #include "lib/exit_reason.h"
 #include "lib/veto.h"
 #include "tools/layout/layout.h"
+#include "tools/common/text_list.h"
 
 #define SETUP_COMMAND	 "cotdb setup"
 #define SETUP_HOLD	 "cotdb-setup" /* a meta attribute of an smbd that setup has yet to start */
@@ -223,10 +224,8 @@ static void followers_add(json *list, const struct cib *cib)
 					      [CIB_FOLLOWER_STOPPED] = "stopped" };
 	const int64_t now_s = time(NULL);
 	size_t n;
-	struct cib_follower *all = cib_followers(cib, &n);
+	struct cib_follower *all = allocated(cib_followers(cib, &n));
 
-	if (all == NULL)
-		abort();
 	for (const struct cib_follower *one = all; one < all + n; one++) {
 		json *to = json_object_new_object();
 

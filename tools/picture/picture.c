@@ -11,6 +11,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include "lib/protocol.h"
+#include "tools/common/text_list.h"
 
 json *field_find(json *object, const char *path, const char *member, const char *value)
 {
@@ -62,9 +63,7 @@ static void nodes_list(struct picture *p)
 	json *supervisor = field(p->facts, "supervisor");
 	struct node *n;
 
-	p->nodes = calloc(CTDB_MAX_NODES, sizeof(*p->nodes));
-	if (p->nodes == NULL)
-		abort();
+	p->nodes = allocated(calloc(CTDB_MAX_NODES, sizeof(*p->nodes)));
 	FOR_EACH_IN (cib, field(p->facts, "pacemaker.nodes"))
 		if ((n = node_of(p, cib)) != NULL)
 			n->cib = cib;

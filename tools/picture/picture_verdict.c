@@ -80,9 +80,7 @@ static void test_add(struct serving_tests *t, const char *name, enum serving_res
 {
 	struct serving_test *one;
 
-	t->list = reallocarray(t->list, t->n + 1, sizeof(*t->list));
-	if (t->list == NULL)
-		abort();
+	t->list = allocated(reallocarray(t->list, t->n + 1, sizeof(*t->list)));
 	one = &t->list[t->n++];
 	*one = (struct serving_test){ .result = result, .effect.impact = impact };
 	(void)snprintf(one->name, sizeof(one->name), "%s", name);
@@ -287,9 +285,7 @@ static void server_judge(struct node *n, const struct serving_tests *tests)
 
 void picture_judge(struct picture *p)
 {
-	p->judged = calloc(p->nodes_n + 1, sizeof(*p->judged));
-	if (p->judged == NULL)
-		abort();
+	p->judged = allocated(calloc(p->nodes_n + 1, sizeof(*p->judged)));
 	for (size_t i = 0; i < p->nodes_n; i++) {
 		p->judged[i].role = p->nodes[i].role;
 		tests_read(p, &p->nodes[i], &p->judged[i].tests);

@@ -26,10 +26,9 @@
 /* The shares that the cluster gets from the old server; the caller frees its sections */
 static struct smb_conf taken_conf(const struct setup *s)
 {
-	struct smb_conf conf = { .sections = calloc(s->n_shares + 1, sizeof(*conf.sections)) };
+	struct smb_conf conf = { .sections =
+				     allocated(calloc(s->n_shares + 1, sizeof(*conf.sections))) };
 
-	if (conf.sections == NULL)
-		abort();
 	if (s->old.conf.n_sections > 0)
 		conf.sections[conf.n_sections++] = s->old.conf.sections[0];
 	for (size_t i = 0; i < s->n_shares; i++)

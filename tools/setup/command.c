@@ -116,11 +116,6 @@ struct command_file command_file_open(const char *text)
 	return file;
 }
 
-void command_file_close(struct command_file *file)
-{
-	(void)close(file->fd);
-}
-
 char *file_text(const char *path)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -177,14 +172,11 @@ char *texts_join(const struct texts *list, const char *between)
 {
 	char *text = NULL;
 	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	FILE *out = text_stream_open(&text, &size);
 
-	if (out == NULL)
-		abort();
 	for (size_t i = 0; i < list->n; i++)
 		fprintf(out, "%s%s", i > 0 ? between : "", list->text[i]);
-	if (fclose(out) != 0)
-		abort();
+	text_stream_close(out);
 	return text;
 }
 

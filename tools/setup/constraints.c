@@ -132,12 +132,11 @@ static struct constraint constraint_read(xmlDoc *resources, xmlNode *n)
 
 static struct constraints constraints_read(xmlDoc *resources, xmlNode *section)
 {
-	struct constraints all = { calloc((section != NULL ? xmlChildElementCount(section) : 0) + 1,
-					  sizeof(*all.of)),
+	struct constraints all = { allocated(calloc(
+				       (section != NULL ? xmlChildElementCount(section) : 0) + 1,
+				       sizeof(*all.of))),
 				   0 };
 
-	if (all.of == NULL)
-		abort();
 	FOR_EACH_CHILD (n, section, NULL)
 		all.of[all.n++] = constraint_read(resources, n);
 	return all;
@@ -324,16 +323,14 @@ static void own_list(xmlDoc *doc, struct texts *ids)
 
 void constraints_compare(struct setup *s, struct layout_plan *wanted)
 {
-	struct layout_plan objects = { .object = calloc(wanted->n + 1, sizeof(void *)) };
+	struct layout_plan objects = { .object = allocated(calloc(wanted->n + 1, sizeof(void *))) };
 	struct comparison cmp = {
 		.s = s,
 		.existing = constraints_read(s->after, edit_section(s->after, "constraints")),
-		.written.object = calloc(wanted->n + 1, sizeof(void *)),
+		.written.object = allocated(calloc(wanted->n + 1, sizeof(void *))),
 	};
 	struct texts *lists[] = { &cmp.own, &cmp.added, &cmp.updated, &cmp.deleted, &cmp.kept };
 
-	if (objects.object == NULL || cmp.written.object == NULL)
-		abort();
 	for (size_t i = 0; i < wanted->n; i++)
 		if (wanted->object[i]->kind >= LAYOUT_ORDER)
 			objects.object[objects.n++] = wanted->object[i];

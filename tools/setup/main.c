@@ -201,11 +201,9 @@ static void setup_free(struct setup *s)
 /* Compares the cluster with what was wanted once more, as the next run would */
 static int result_check(struct setup *s)
 {
-	struct setup *again = calloc(1, sizeof(*again));
+	struct setup *again = allocated(calloc(1, sizeof(*again)));
 	int code;
 
-	if (again == NULL)
-		abort();
 	again->t = s->t;
 	if ((code = request_read(again)) == 0 && (code = cluster_read(again)) == 0) {
 		again->workgroup = s->workgroup != NULL ? text_copy(s->workgroup) : NULL;

@@ -64,13 +64,11 @@ static void hold_set(xmlDoc *doc, const char *hold)
 char *pacemaker_commands(struct setup *s)
 {
 	const enum layout_tool tool = s->is_pcs ? LAYOUT_PCS : LAYOUT_CRM;
-	struct layout_plan plan = { .object = calloc(s->wanted.n + 1, sizeof(void *)) };
+	struct layout_plan plan = { .object = allocated(calloc(s->wanted.n + 1, sizeof(void *))) };
 	char *text = NULL;
 	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	FILE *out = text_stream_open(&text, &size);
 
-	if (out == NULL || plan.object == NULL)
-		abort();
 	for (size_t i = 0; i < s->wanted.n; i++) {
 		struct layout_object *o = s->wanted.object[i];
 
@@ -83,8 +81,7 @@ char *pacemaker_commands(struct setup *s)
 	layout_print(out, &plan, tool);
 	if (tool == LAYOUT_PCS)
 		layout_print_end(out, tool);
-	if (fclose(out) != 0)
-		abort();
+	text_stream_close(out);
 	free(plan.object);
 	return text;
 }

@@ -174,9 +174,7 @@ struct registry_change *registry_change_of(struct registry_changes *changes, con
 		return found;
 	if (changes->places == NULL)
 		changes->places = json_object_new_object();
-	changes->of = reallocarray(changes->of, changes->n + 1, sizeof(*changes->of));
-	if (changes->of == NULL)
-		abort();
+	changes->of = allocated(reallocarray(changes->of, changes->n + 1, sizeof(*changes->of)));
 	key = change_key(section);
 	add_number(changes->places, key, changes->n);
 	free(key);
@@ -233,15 +231,12 @@ static void takeover_try(struct setup *s)
 	struct smb_conf cluster;
 	char *text = NULL;
 	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	FILE *out = text_stream_open(&text, &size);
 
-	if (out == NULL)
-		abort();
 	from_scratch(s, &changes);
 	for (size_t i = 1; i < changes.n && s->refusals.n == n_refusals; i += REGISTRY_BATCH)
 		batch_try(s, &changes, i, out);
-	if (fclose(out) != 0)
-		abort();
+	text_stream_close(out);
 	if (smb_conf_parse(text, &cluster) == 0 && s->refusals.n == n_refusals)
 		takeover_prove(s, &cluster);
 	smb_conf_free(&cluster);
@@ -292,10 +287,8 @@ static void earlier_shares_note(struct setup *s)
 {
 	const struct smb_conf *conf = &s->registry.effective;
 	struct samba_index index = samba_index_make(conf);
-	bool *is_asked_for = calloc(conf->n_sections + 1, sizeof(*is_asked_for));
+	bool *is_asked_for = allocated(calloc(conf->n_sections + 1, sizeof(*is_asked_for)));
 
-	if (is_asked_for == NULL)
-		abort();
 	for (size_t i = 0; i < s->n_shares; i++)
 		is_asked_for[samba_index_find(&index, s->share[i].name)] = true;
 	for (size_t i = 1; i < conf->n_sections; i++)

@@ -69,10 +69,8 @@ static void share_settings(const struct setup *s, const struct setup_share *shar
 static void local_roots_check(struct setup *s, const struct smb_conf *now,
 			      const struct share_roots *then)
 {
-	struct share_roots *roots = share_roots_new(now, &s->mounts);
+	struct share_roots *roots = allocated(share_roots_new(now, &s->mounts));
 
-	if (roots == NULL)
-		abort();
 	for (size_t i = 1; i < now->n_sections; i++) {
 		struct share_root_verdict verdict;
 

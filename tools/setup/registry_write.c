@@ -105,9 +105,7 @@ struct list {
 static void list_begin(struct list *l)
 {
 	*l = (struct list){ .n = 0 };
-	l->out = open_memstream(&l->bytes, &l->len);
-	if (l->out == NULL)
-		abort();
+	l->out = text_stream_open(&l->bytes, &l->len);
 	(void)fwrite(&l->n, sizeof(l->n), 1, l->out);
 }
 
@@ -116,8 +114,7 @@ static int list_store(struct list *l, int error, struct cotdb_transaction *t, co
 {
 	const uint32_t n = htole32(l->n);
 
-	if (fclose(l->out) != 0)
-		abort();
+	text_stream_close(l->out);
 	memcpy(l->bytes, &n, sizeof(n));
 	if (error == 0)
 		error = cotdb_transaction_store(t, (struct cotdb_key){ key, strlen(key) + 1 },
@@ -251,12 +248,10 @@ static int commit(struct setup *s, const struct made *made, size_t n)
 
 int registry_changes_write(struct setup *s, const struct registry_changes *changes)
 {
-	struct made *made = calloc(changes->n + 1, sizeof(*made));
+	struct made *made = allocated(calloc(changes->n + 1, sizeof(*made)));
 	char *failure = NULL;
 	int code;
 
-	if (made == NULL)
-		abort();
 	for (size_t i = 0; i < changes->n; i++)
 		made[i].change = &changes->of[i];
 	for (size_t i = 0; i < changes->n && failure == NULL; i += REGISTRY_BATCH) {

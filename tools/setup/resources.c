@@ -150,12 +150,10 @@ static void existing_list(const struct setup *s, struct texts *ids)
 
 void resources_compare(struct setup *s, struct layout_plan *wanted)
 {
-	struct layout_plan missing = { .object = calloc(wanted->n + 1, sizeof(void *)) };
+	struct layout_plan missing = { .object = allocated(calloc(wanted->n + 1, sizeof(void *))) };
 	struct texts existing = { .n = 0 }, unmarked = { .n = 0 };
 	const struct layout_object *group = NULL;
 
-	if (missing.object == NULL)
-		abort();
 	existing_list(s, &existing);
 	for (size_t i = 0; i < wanted->n; i++) {
 		struct layout_object *o = wanted->object[i];

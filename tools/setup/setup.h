@@ -456,13 +456,12 @@ json *command_json(int (*work)(const void *arg), const void *arg);
 /* As command_change(), without reporting. Returns NULL, or why it has failed. *output, unless that is NULL, gets all that it has
  * printed, on one line. Both are the caller's to free(). */
 char *command_try(const char *const *argv, const char *input, char **output);
-/* A text in memory, which children can open by its path */
+/* A text in memory, which children can open by its path until this program ends */
 struct command_file {
 	int fd;
 	char path[48];
 };
 struct command_file command_file_open(const char *text);
-void command_file_close(struct command_file *file);
 /* The caller frees the result. NULL, with errno: the file cannot be read. */
 char *file_text(const char *path);
 bool command_exists(const char *name);

@@ -106,11 +106,9 @@ static int directories_test(const void *arg)
 static int *directories_errors(const struct setup *s)
 {
 	struct run r = run_start(directories_test, s);
-	int *errors = calloc(s->n_shares + 1, sizeof(*errors));
+	int *errors = allocated(calloc(s->n_shares + 1, sizeof(*errors)));
 	char *at;
 
-	if (errors == NULL)
-		abort();
 	(void)run_wait(&r, monotonic_ms() + command_query_ms());
 	run_end(&r);
 	at = r.output;
@@ -220,13 +218,11 @@ const char *storage_mount_point(const struct setup *s, const char *directory)
 
 static bool smbd_needs(const struct cib *cib, const struct cib_primitive *mount)
 {
-	struct cib_graph *graph = cib_graph_new(cib, CIB_NEEDS);
-	bool *from = calloc(cib->n_primitives, sizeof(*from));
-	bool *reached = calloc(cib->n_primitives, sizeof(*reached));
+	struct cib_graph *graph = allocated(cib_graph_new(cib, CIB_NEEDS));
+	bool *from = allocated(calloc(cib->n_primitives, sizeof(*from)));
+	bool *reached = allocated(calloc(cib->n_primitives, sizeof(*reached)));
 	bool needs;
 
-	if (graph == NULL || from == NULL || reached == NULL)
-		abort();
 	from[mount - cib->primitives] = true;
 	if (cib_graph_reach(graph, from, reached) != 0)
 		abort();

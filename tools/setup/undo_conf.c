@@ -128,10 +128,8 @@ static char *text_make(const struct way_back *b)
 	const struct smb_conf *old = &b->s->old.conf;
 	char *text = NULL;
 	size_t size;
-	FILE *out = open_memstream(&text, &size);
+	FILE *out = text_stream_open(&text, &size);
 
-	if (out == NULL)
-		abort();
 	fputs("# The settings and shares that the cluster had when it was undone\n[global]\n", out);
 	settings_print(b, out, b->cluster, 0);
 	settings_print(b, out, old, 0);
@@ -148,8 +146,7 @@ static char *text_make(const struct way_back *b)
 		fprintf(out, "\n[%s]\n", old->sections[i].name);
 		settings_print(b, out, old, i);
 	}
-	if (fclose(out) != 0)
-		abort();
+	text_stream_close(out);
 	return text;
 }
 
@@ -249,14 +246,13 @@ char *undo_conf_make(struct setup *s, const struct samba_config *cluster, struct
 			      .has_joined =
 				  smb_conf_text(&cluster->conf, 0, "realm", "")[0] != '\0' &&
 				  !undo_conf_has_same(s, &cluster->conf, "realm"),
-			      .is_closed = calloc(cluster->conf.n_sections, sizeof(bool)),
+			      .is_closed =
+				  allocated(calloc(cluster->conf.n_sections, sizeof(bool))),
 			      .lost = lost };
 	struct samba_line line = { .rest = cluster->log };
 	struct samba_config defaults = { .log = NULL };
 	char *text = NULL;
 
-	if (b.is_closed == NULL)
-		abort();
 	losses_name(&b);
 	samba_compare(&s->old.all.conf, b.cluster, false, change_note, &b);
 	b.has_changed |= samba_line_next_variable_include(&line);

@@ -185,15 +185,13 @@ void undo_server_warn(struct setup *s)
 /* If cotdb is active nowhere, an interrupted --undo may have stopped it, and its attributes stay */
 int undo_server_begin(struct setup *s)
 {
-	enum replica_state *replicas = calloc(s->servers.n + 1, sizeof(*replicas));
+	enum replica_state *replicas = allocated(calloc(s->servers.n + 1, sizeof(*replicas)));
 	char *theirs = peer_attribute(s);
 	struct tool brief = *s->t;
 	bool is_any_active = false;
 	struct picture picture;
 	int code = 0;
 
-	if (replicas == NULL)
-		abort();
 	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
 	picture_make(&picture, s->stage == SETUP_DONE ? picture_gather(&brief, false)
 						      : json_object_new_object());

@@ -111,11 +111,9 @@ static bool is_rearranged(const struct setup *s, bool is_pair)
 /* Leaves only the objects that do not depend on how the resources are grouped */
 static void arrangement_drop(struct layout_plan *plan)
 {
-	struct layout_plan dropped = { .object = calloc(plan->n + 1, sizeof(void *)) };
+	struct layout_plan dropped = { .object = allocated(calloc(plan->n + 1, sizeof(void *))) };
 	size_t n_left = 0;
 
-	if (dropped.object == NULL)
-		abort();
 	for (size_t i = 0; i < plan->n; i++) {
 		struct layout_object *o = plan->object[i];
 
@@ -135,7 +133,7 @@ struct layout_plan wanted_objects(struct setup *s)
 	const struct layout_filesystem fs = { .id = mount != NULL ? attr_of(mount->xml, "id")
 								  : NULL };
 	struct layout_address *addresses =
-	    calloc(s->cib->n_primitives + s->new_addresses.n + 1, sizeof(*addresses));
+	    allocated(calloc(s->cib->n_primitives + s->new_addresses.n + 1, sizeof(*addresses)));
 	struct layout_anchor anchors[LAYOUT_ANCHORS_MAX];
 	struct layout_plan plan = { .n = 0 };
 	struct texts ids = { .n = 0 };
@@ -159,8 +157,6 @@ struct layout_plan wanted_objects(struct setup *s)
 		.n_voters = s->voters.n,
 	};
 
-	if (addresses == NULL)
-		abort();
 	spec.n_filesystems = mount != NULL && !is_same(fs.id, spec.ids.group);
 	spec.n_addresses = addresses_list(s, addresses, &ids);
 	surroundings_describe(s->cib, &spec);

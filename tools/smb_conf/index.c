@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "tools/common/name.h"
+#include "tools/common/text_list.h"
 
 static struct samba_index_entry entry_of(const char *name, size_t section)
 {
@@ -20,11 +21,9 @@ static int entry_compare(const void *a, const void *b)
 
 struct samba_index samba_index_make(const struct smb_conf *conf)
 {
-	struct samba_index index = { calloc(conf->n_sections + 1, sizeof(*index.of)),
+	struct samba_index index = { allocated(calloc(conf->n_sections + 1, sizeof(*index.of))),
 				     conf->n_sections };
 
-	if (index.of == NULL)
-		abort();
 	for (size_t i = 0; i < index.n; i++)
 		index.of[i] = entry_of(i > 0 ? conf->sections[i].name : "", i);
 	qsort(index.of, index.n, sizeof(*index.of), entry_compare);

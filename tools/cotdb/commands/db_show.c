@@ -13,6 +13,7 @@
 #include "tools/cotdb/db/each.h"
 #include "tools/cotdb/db/meaning.h"
 #include "tools/cotdb/output/table.h"
+#include "tools/common/text_list.h"
 
 #define KEY_TEXT_SIZE	1024
 #define VALUE_TEXT_SIZE 256 /* limit in text output; JSON has the whole value */
@@ -196,11 +197,8 @@ static void diff_add(void *arg, const struct content_change *c)
 		return;
 	if (d->n == d->size) {
 		size_t size = d->size != 0 ? 2 * d->size : 64;
-		struct item *more = realloc(d->item, size * sizeof(*more));
 
-		if (more == NULL)
-			abort();
-		d->item = more;
+		d->item = allocated(realloc(d->item, size * sizeof(*d->item)));
 		d->size = size;
 	}
 	d->item[d->n++] = (struct item){ where, r };

@@ -87,13 +87,11 @@ static void copy_compare(struct run *r, struct report *to, const struct migrate_
 static size_t copy_choose(struct run *r, struct report *to, const struct migrate_copy *copy,
 			  size_t n, struct content *best)
 {
-	struct content *c = calloc(n, sizeof(*c));
-	bool *is_good = calloc(n, sizeof(*is_good));
+	struct content *c = allocated(calloc(n, sizeof(*c)));
+	bool *is_good = allocated(calloc(n, sizeof(*is_good)));
 	size_t chosen = n, unreadable = 0;
 	char why[256];
 
-	if (c == NULL || is_good == NULL)
-		abort();
 	for (size_t i = 0; i < n; i++) {
 		progress_show(r->t, "reading", copy->database, i, n);
 		is_good[i] = content_of_file(&c[i], copy[i].path, why, sizeof(why)) == 0;
@@ -321,10 +319,8 @@ static char *failed_text(const struct run *r)
 {
 	char *text = NULL;
 	size_t size;
-	FILE *to = open_memstream(&text, &size);
+	FILE *to = text_stream_open(&text, &size);
 
-	if (to == NULL)
-		abort();
 	fprintf(to, "%zu databases were not imported: ", r->failed_n);
 	for (size_t i = 0; i < r->failed_n; i++)
 		fprintf(to, "%s%s", i > 0 ? ", " : "", r->failed[i]);
@@ -336,8 +332,7 @@ static char *failed_text(const struct run *r)
 		fputs("; to continue without an unreadable file, name the other files "
 		      "instead of directories",
 		      to);
-	if (fclose(to) != 0)
-		abort();
+	text_stream_close(to);
 	return text;
 }
 

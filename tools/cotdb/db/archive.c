@@ -19,6 +19,7 @@
 #include "lib/json_add.h"
 #include "lib/status/field.h"
 #include "tools/common/tar.h"
+#include "tools/common/text_list.h"
 
 #define FORMAT		   1
 #define MANIFEST	   "cotdb-backup.json"
@@ -162,10 +163,8 @@ static json *configs_make(const struct archive *a)
 		const struct archive_config *c = &a->config[i];
 		size_t size = sodium_base64_encoded_len(c->len_bytes, BASE64);
 		json *one = json_object_new_object();
-		char *text = malloc(size);
+		char *text = allocated(malloc(size));
 
-		if (text == NULL)
-			abort();
 		add_text(one, "path", c->path);
 		add_text(
 		    one, "base64",

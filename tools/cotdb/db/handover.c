@@ -19,6 +19,7 @@
 #include "lib/cursor.h"
 #include "meaning.h"
 #include "restore_rules.h"
+#include "tools/common/text_list.h"
 
 struct walk {
 	enum db_kind kind;
@@ -51,8 +52,7 @@ static void gids_read(struct walk *w)
 {
 	const struct content *groups = w->h->groups;
 
-	if ((w->gids = calloc(groups->n + 1, sizeof(*w->gids))) == NULL)
-		abort();
+	w->gids = allocated(calloc(groups->n + 1, sizeof(*w->gids)));
 	for (size_t i = 0; i < groups->n; i++)
 		if (meaning_role(KIND_GROUPS, groups->record[i].key) == ROLE_GROUP)
 			w->gids[w->n_gids++] = number_of(&groups->record[i]);
@@ -127,8 +127,7 @@ struct content handover_result(const struct handover *h)
 	w.moves_account =
 	    w.kind == KIND_SECRETS && h->moves_account && account_may_replace(from, into);
 	w.result.size = from->n + into->n + 1;
-	if ((w.result.record = calloc(w.result.size, sizeof(*w.result.record))) == NULL)
-		abort();
+	w.result.record = allocated(calloc(w.result.size, sizeof(*w.result.record)));
 	while (i < from->n || k < into->n) {
 		const int order = i == from->n ? 1
 				  : k == into->n

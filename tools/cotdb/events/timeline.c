@@ -45,10 +45,7 @@ static int64_t answer_time_us(const struct timeline_answer *a)
 
 static struct timeline_event *list_grow(struct timeline_event *list, size_t n)
 {
-	list = reallocarray(list, n + 1, sizeof(*list));
-	if (list == NULL)
-		abort();
-	return list;
+	return allocated(reallocarray(list, n + 1, sizeof(*list)));
 }
 
 uint64_t timeline_take(struct timeline *t, const struct timeline_answer *a, uint64_t after_us)

@@ -77,9 +77,7 @@ char *status_text_doubt(struct json_object *status)
 
 	if (field(status, "doubt") == NULL)
 		return NULL;
-	out = open_memstream(&text, &len);
-	if (out == NULL)
-		abort();
+	out = text_stream_open(&text, &len);
 	print_clean(out, doubt_node(status));
 	fputs(" is lost and not fenced yet: ", out);
 	if (records == UINT64_MAX) {
@@ -89,8 +87,7 @@ char *status_text_doubt(struct json_object *status)
 		fprintf(out, " %s for it at most", records == 1 ? "record waits" : "records wait");
 	}
 	fputs(", as do changes to persistent databases; all other records are served", out);
-	if (fclose(out) != 0)
-		abort();
+	text_stream_close(out);
 	return text;
 }
 

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "tools/common/clean.h"
+#include "tools/common/text_list.h"
 
 static size_t text_width(const char *text)
 {
@@ -26,18 +27,13 @@ void table_init(struct table *t, size_t columns)
 
 void table_add(struct table *t, const char *text)
 {
-	char *copy = strdup(text != NULL ? text : "");
+	char *copy = text_copy(text != NULL ? text : "");
 
-	if (copy == NULL)
-		abort();
 	clean(copy);
 	if (t->cells == t->size) {
 		size_t size = t->size != 0 ? 2 * t->size : 8 * t->columns;
-		struct table_cell *cell = realloc(t->cell, size * sizeof(*cell));
 
-		if (cell == NULL)
-			abort();
-		t->cell = cell;
+		t->cell = allocated(realloc(t->cell, size * sizeof(*t->cell)));
 		t->size = size;
 	}
 	t->cell[t->cells++] = (struct table_cell){ copy, COLOUR_NONE };

@@ -36,9 +36,7 @@
 static const char *part_add(struct report *r, const char *name, const char *source, char *text,
 			    const char *failure, redact_filter *filter)
 {
-	r->part = reallocarray(r->part, r->n + 1, sizeof(*r->part));
-	if (r->part == NULL)
-		abort();
+	r->part = allocated(reallocarray(r->part, r->n + 1, sizeof(*r->part)));
 	r->part[r->n++] = (struct report_part){ text_copy(name), text_copy(source), text,
 						text_copy(failure), filter };
 	if (text != NULL && filter != redact_text)

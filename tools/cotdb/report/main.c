@@ -49,11 +49,9 @@ static struct run archive_make(const struct report *r, const char *directory, js
 {
 	char *bytes = NULL, *lines = NULL, host[256] = "";
 	size_t len, lines_len;
-	FILE *tar = open_memstream(&bytes, &len), *index = open_memstream(&lines, &lines_len);
+	FILE *tar = text_stream_open(&bytes, &len), *index = text_stream_open(&lines, &lines_len);
 	struct run gzip;
 
-	if (tar == NULL || index == NULL)
-		abort();
 	(void)gethostname(host, sizeof(host) - 1);
 	fprintf(index,
 		"Made by cotdb %s on %s. All but nodes/ is from that node.\n"
@@ -61,12 +59,10 @@ static struct run archive_make(const struct report *r, const char *directory, js
 		version_text(), host);
 	for (size_t i = 0; i < r->n; i++)
 		part_write(r, &r->part[i], directory, tar, index, missing);
-	if (fclose(index) != 0)
-		abort();
+	text_stream_close(index);
 	tar_add(tar, directory, "index.txt", lines, time(NULL));
 	tar_end(tar);
-	if (fclose(tar) != 0)
-		abort();
+	text_stream_close(tar);
 	gzip = run_program((const char *const[]){ "gzip", NULL }, slice_of(bytes, len), GZIP_MS);
 	free(lines);
 	free(bytes);

@@ -59,16 +59,13 @@ static char *lines_redact(struct redactor *r, enum redact_place place, const cha
 {
 	char *copy = text_copy(text), *rest = NULL, *shown = NULL;
 	size_t len;
-	FILE *out = open_memstream(&shown, &len);
+	FILE *out = text_stream_open(&shown, &len);
 
-	if (out == NULL)
-		abort();
 	for (char *line = strtok_r(copy, "\n", &rest); line != NULL;
 	     line = strtok_r(NULL, "\n", &rest))
 		line_redact(r, place, line, out);
 	free(copy);
-	if (fclose(out) != 0)
-		abort();
+	text_stream_close(out);
 	return shown;
 }
 

@@ -197,12 +197,10 @@ static void forms_mark(const struct redactor *r, const char *text, char *marks)
 
 char *redact_text(struct redactor *r, const char *text)
 {
-	char *marks = calloc(strlen(text) + 1, 1), *shown = NULL;
+	char *marks = allocated(calloc(strlen(text) + 1, 1)), *shown = NULL;
 	size_t len;
-	FILE *out = open_memstream(&shown, &len);
+	FILE *out = text_stream_open(&shown, &len);
 
-	if (marks == NULL || out == NULL)
-		abort();
 	terms_mark(&r->terms, text, marks);
 	forms_mark(r, text, marks);
 	for (size_t i = 0; text[i] != '\0'; i++) {
@@ -215,7 +213,6 @@ char *redact_text(struct redactor *r, const char *text)
 			fputs(REDACTED, out);
 	}
 	free(marks);
-	if (fclose(out) != 0)
-		abort();
+	text_stream_close(out);
 	return shown;
 }

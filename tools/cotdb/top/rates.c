@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include "lib/status/histogram_field.h"
+#include "tools/common/text_list.h"
 
 struct load {
 	uint64_t calls, received, given, commits;
@@ -170,10 +171,8 @@ void rates_report(const struct top *t, json *report)
 	json *nodes = add_list(report, "nodes"), *databases = add_list(report, "databases");
 	uint64_t ms = field_number(report, "interval_ms", 0);
 	size_t n = field_count(t->now.status, "databases");
-	struct load *total = calloc(n + 1, sizeof(*total));
+	struct load *total = allocated(calloc(n + 1, sizeof(*total)));
 
-	if (total == NULL)
-		abort();
 	for (size_t i = 0; i < t->now.nodes.n; i++)
 		node_add(t, list_add_object(nodes), &t->now.nodes.of[i], total, ms);
 	for (size_t i = 0; i < n && ms > 0; i++)

@@ -31,6 +31,7 @@
 #include "lib/protocol.h"
 #include "lib/status/ask.h"
 #include "tools/common/ask.h"
+#include "tools/common/text_list.h"
 
 static bool list_has_text(json *list, const char *text)
 {
@@ -46,8 +47,7 @@ void list_add_text(json *list, const char *format, ...)
 	va_list args;
 
 	va_start(args, format);
-	if (vasprintf(&text, format, args) < 0)
-		abort();
+	text = text_vformat(format, args);
 	va_end(args);
 	if (!list_has_text(list, text))
 		json_object_array_add(list, json_object_new_string(text));
