@@ -55,11 +55,12 @@ def check_reloads(c):
     check_appends(c, "after-reload")
     assert statuses("secret") == {nfs41.WRONGSEC}
 
-    for right, wrong in ("VFS", "GLUSTER"), ("/24", "/33"), ("RW;", "RW"):
+    for right, wrong in ("RW;", "RW"), ("VFS", "GLUSTER"), ("/24", "/33"):
         for _ in range(2):      # Ganesha reads the second text only when it has applied the first
             reload(c, exports().replace(right, wrong))
         assert statuses("more") == statuses("projects") == {nfs41.OK}
-    c.wait("health says so", lambda: "not reloaded: syntax error" in c.run(1, "cotdb health").stdout, 20, 1)
+        # Pacemaker records a monitor's reason only when its exit code changes, so health shows the first mistake
+        c.wait("health says so", lambda: "not reloaded: syntax error" in c.run(1, "cotdb health").stdout, 20, 1)
 
     writer = opened(c, FIRST, "projects/after-reload")
     reload(c, exports().replace("10.77.0.0/24", "192.0.2.0/24"))
