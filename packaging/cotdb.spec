@@ -177,7 +177,7 @@ fi
 
 %files
 %license COPYING
-%doc README HACKING NEWS SECURITY doc/*.md doc/design doc/examples
+%doc README HACKING NEWS SECURITY doc/*.md doc/*.svg doc/design doc/examples
 %config(noreplace) %{_sysconfdir}/logrotate.d/cotdb
 %if 0%{?suse_version}
 %dir %{_sysconfdir}/apparmor.d

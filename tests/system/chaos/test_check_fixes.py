@@ -383,7 +383,7 @@ def _(r):
     r.c.settle()
 
     inode = r.c.sh(1, "stat -c %i " + base.LOCK_FILE)
-    for command in page.blocks(page.sections("doc/configure.md")["Move the recovery lock"])[0]:
+    for command in page.blocks(page.sections("doc/recovery-lock.md")["Move the recovery lock"])[0]:
         r.c.sh(1, command, 200)
     r.expect_mended("lock-exposed", "lock-unchecked")
     assert r.c.sh(1, f"test ! -e {base.LOCK_FILE} && stat -c %i /clusterfs/.cotdb/lock") == inode

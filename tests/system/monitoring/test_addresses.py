@@ -99,7 +99,7 @@ def address_that_stays_is_reported(c):
 
 def keepalived_follows_smbd(c, directory):
     """node2 is on standby at first"""
-    [conf] = recipes("doc/configure.md", "Addresses that Pacemaker does not move")
+    [conf] = recipes("doc/service-addresses.md", "Addresses that Pacemaker does not move")
 
     def expect_served_by(k):
         c.wait(f"node{k} has the address", lambda: holders(c, FOREIGN) == [k], 30, 0.5)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""keep_connections beside the host's firewall: the commands of doc/configure.md and of `cotdb check`, typed."""
+"""keep_connections beside the host's firewall: the commands of doc/service-addresses.md and of `cotdb check`, typed."""
 import json
 import shlex
 import sys
@@ -20,7 +20,7 @@ import qemu     # noqa: E402
 pytestmark = [pytest.mark.long, pytest.mark.seconds(600)]
 
 [SAVE], [UFW_LINE], [IPTABLES_RULE, NFT_RULE] = page.blocks(
-    page.sections("doc/configure.md")["The firewall with kept connections"])
+    page.sections("doc/service-addresses.md")["The firewall with kept connections"])
 DEBIAN, FEDORA = "/etc/nftables.conf", "/etc/sysconfig/nftables.conf"
 SITE = "nft 'table inet site { chain input { type filter hook input priority 0; tcp dport 2224 drop; }; }'"
 HANG_S = 5

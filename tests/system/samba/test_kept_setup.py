@@ -127,7 +127,7 @@ def test_verify_sends_large_packets(cluster, fault, words):
 
 
 def test_turning_it_off(cluster):
-    """As configure.md says: clients that are kept are reset, unless their node was emptied"""
+    """As service-addresses.md says: clients that are kept are reset, unless their node was emptied"""
     c = begin(2)
     idle = Holder(c, IPV4, has_file=False)
     move(c, IPV4, 2)
