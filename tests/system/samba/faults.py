@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""faults.py: a trial for each row of doc/samba-faults.md, on two nodes. Each returns whether Samba still has the fault.
+"""faults.py: a trial for each fault in doc/samba-faults.md, on two nodes. Each returns whether Samba still has it.
 A failed assertion means that the trial could not be made, or that the manual's remedy does not work."""
 import concurrent.futures
 import contextlib
