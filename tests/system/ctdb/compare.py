@@ -140,37 +140,47 @@ def listed(tries):
 
 HEAD = f"""# The ctdb command on cotdb
 
-Samba's `ctdb` command works on cotdb. With Samba 4.17, 4.22 and 4.25, its exit code and the form of its standard output
-are the same as with ctdbd, except for what the table says. That holds in all states below. In the state *away*, only
-these commands were compared:
+Samba's `ctdb` command works on cotdb. Each subcommand was compared with ctdbd, for Samba 4.17, 4.22 and 4.25 and in
+each of the [states](#the-subcommands) below. Its exit code and the format of its standard output are the same, except
+where the table says otherwise. In the state *away*, only these subcommands were compared:
 {listed(commands.AWAY)}.
 
-`ctdb` does not print why the daemon has refused a command. The reason is in the daemon's log, and under `REFUSED` in
-`cotdb status`. `event`, `scriptstatus` and `listnodes` do not ask the daemon, so they leave nothing there.
+## When a command fails
 
-A command that waits for a frozen or starting node fails with exit code 110 after its timeout (`-t`), and `cotdb status`
-says why the node is not serving. Persistent databases can be read on a frozen node, and 3 s after a start without
-quorum.
+If the daemon refuses a command, `ctdb` does not print the reason. You find it in the daemon's log, and under `REFUSED`
+in `cotdb status`. `event`, `scriptstatus` and `listnodes` do not ask the daemon, so they leave no such entry.
 
-`listnodes` and `reloadnodes` read `/etc/ctdb/nodes`, which cotdb does not write. Without it both fail with exit code 1;
-use `ctdb status` instead.
+If a command waits for a node that is frozen or starting, it fails with exit code 110 after its timeout (`-t`).
+`cotdb status` then says why the node is not serving. You can still read persistent databases on a frozen node. On a
+node that has started without quorum, you can read them after 3 s.
 
-`disable`, `stop` and `ban` return when Pacemaker has taken the service addresses off the node; they may not be up
-elsewhere yet. After 100 s the command fails with exit code 1, and the node stays out of service. If it is out of
-service already, `ctdb` returns at once, so use `ipreallocate` to wait again. `enable`, `continue` and `unban` do not
-wait for the node to start; `cotdb wait-serving NODE` does. After a standby by Pacemaker's own tools, use
-`crm_resource --wait`: `ipreallocate` may not know of it yet.
+`listnodes` and `reloadnodes` read `/etc/ctdb/nodes`, which cotdb does not write. If that file is missing, both fail
+with exit code 1. Use `ctdb status` instead.
 
-`disable`, `stop` and `ban` need the addresses ordered after smbd, as setup has them. Otherwise they may fail on their
-own node, or return too early with `-n`. They never wait for addresses that are only in `service_addresses`.
+`shutdown` expects no answer, so the daemon can refuse it only by killing `ctdb` with SIGTERM. If `shutdown -n` is
+refused by another node, `ctdb` still exits with 0. If the cause is a missing `ctdb_moves=true`, that node reports it.
 
-The daemon refuses `shutdown` by killing `ctdb` with SIGTERM, because that command expects no answer. A refused
-`shutdown -n` for another node exits with 0; that node reports a missing `ctdb_moves=true`.
+## Taking a node out of service
 
-The last column lists the states in which a command waits or retries before it fails. It gives up after at most 120 s,
-or after `-T SECONDS`. `addip` and `moveip` try five times when they are refused, and give up after 15 s.
+`disable`, `stop` and `ban` return when Pacemaker has taken the service addresses off the node. The addresses may not
+be up on another node yet. If they have not left after 100 s, the command fails with exit code 1, but the node stays out
+of service. If you repeat the command, it returns at once, so use `ipreallocate` to continue waiting.
 
-| state | |
+These three commands rely on the order between smbd and the addresses, which `cotdb setup` configures. Without that
+order, they may fail when you run them on the node itself, or return too early with `-n`. They never wait for an address
+that is only listed in `service_addresses`.
+
+`enable`, `continue` and `unban` do not wait for the node to start. To wait for that, run `cotdb wait-serving NODE`.
+
+If you have put a node on standby with Pacemaker's own tools, wait with `crm_resource --wait`. `ipreallocate` may not
+know of the standby yet.
+
+## The subcommands
+
+The column *waits* lists the states in which a subcommand waits or retries before it fails. It gives up after at most
+120 s, or after `-T SECONDS`. If `addip` or `moveip` is refused, it tries five times, and gives up after 15 s.
+
+| state | meaning |
 |---|---|
 """
 TAIL = """
@@ -178,17 +188,17 @@ TAIL = """
 
 | event | ctdbd | cotdb |
 |---|---|---|
-| The recovery lock's directory is missing. | No node leads until it is back. | \
-Active nodes keep serving and have a leader, but none can join. \
+| The recovery lock's directory is missing. | There is no leader until the directory is back. | \
+The active nodes keep serving and have a leader, but no other node can join. \
 `.cotdb` is [created again](configure.md#recovery-lock). |
 | The process of `ctdb getpid` is stopped for 10 s. | It continues afterwards. | \
 It is killed after `hang_timeout` and restarted, which disconnects the node's clients. |
 | A node returns, as after `enable` or `continue`. | Addresses move back, unless `NoIPFailback` is set. | \
-They stay until `cotdb addresses balance`. |
+Addresses stay where they are until you run `cotdb addresses balance`. |
 
 ## Statistics
 
-`statistics` and `dbstatistics` have ctdbd's fields. cotdb works differently, so these mean something else:
+`statistics` and `dbstatistics` have the same fields as with ctdbd, but some have another meaning:
 
 | field | on cotdb |
 |---|---|
@@ -197,8 +207,8 @@ They stay until `cotdb addresses balance`. |
 | `node.req_dmaster`, `node.reply_dmaster` | records sent, and records received |
 | `node.reply_error` | requests that the record's owner has refused |
 | `childwrite_calls`, `pending_childwrite_calls`, `childwrite_latency` | commits of this node's clients |
-| `hop_count_buckets`, `max_hop_count` | for each record sent, how often its request was forwarded at least: \
-0, 1 or 2 times |
+| `hop_count_buckets`, `max_hop_count` | for each record sent, \
+the minimum number of times that its request was forwarded: 0, 1 or 2 times |
 | `Hot Keys` | the ten records that have moved to this node most often, hottest first; \
 `Count` is the peak in moves per second, and a key is cut after 128 bytes |
 
