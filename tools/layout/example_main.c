@@ -17,48 +17,52 @@ static const struct {
 } comments[] = {
 	/* clang-format off */
 	{ "transition-delay",
-  "# In spite of its name, this saves up to two seconds before the address of a lost node is on another one:\n"
-  "# configure.md, \"Addresses\", has the reason. no-quorum-policy is for GFS2 and OCFS2, see below.\n" },
+  "# Despite its name, transition-delay speeds up a failover, by up to two seconds.\n"
+  "# no-quorum-policy=freeze is only for GFS2 and OCFS2; see below.\n" },
 	{ "p_dlm",
-  "# The cluster filesystem. GFS2 and OCFS2 need the DLM, which comes first, and cannot be unmounted without\n"
-  "# quorum; CephFS, GlusterFS and the like do not: leave out no-quorum-policy and p_dlm there, here and in the\n"
-  "# group. If the device is a volume of LVM, put lvmlockd and LVM-activate between the two.\n"
-  "# p_fs has to outlast a stall of all nodes, and to retry a mount that came too early. filesystems.md\n"
-  "# explains that, and has what GlusterFS and CephFS need besides: with their defaults they lose writes.\n"
-  "# A filesystem that is mounted without Pacemaker (fstab, systemd) has to be there before Pacemaker starts:\n"
-  "# leave out this paragraph, and let `systemctl edit pacemaker` add RequiresMountsFor=/clusterfs to its\n"
-  "# section [Unit].\n"
+  "# The cluster filesystem, here GFS2.\n"
+  "# - GFS2 and OCFS2 need the DLM, which has to start first. They also need no-quorum-policy=freeze, because\n"
+  "#   they cannot be unmounted without quorum.\n"
+  "# - For CephFS, GlusterFS and the like, remove no-quorum-policy above, and remove p_dlm here and in the group.\n"
+  "#   With their default settings these two can lose writes; filesystems.md has the settings that they need.\n"
+  "# - If the device is an LVM volume, put lvmlockd and LVM-activate between p_dlm and p_fs.\n"
+  "# - If fstab or systemd mounts the filesystem, remove this paragraph. The filesystem must then be mounted before\n"
+  "#   Pacemaker starts: run `systemctl edit pacemaker`, and add RequiresMountsFor=/clusterfs to the section [Unit].\n"
+  "# The monitor's long timeout lets p_fs outlast a stall of the filesystem on all nodes. The failure-timeout makes\n"
+  "# Pacemaker retry a mount that came before the storage was up.\n"
   "# CHANGE: device, directory, fstype\n" },
 	{ LAYOUT_COTDB,
-  "# The databases. recovery_lock is an empty file on the cluster filesystem; cotdb makes it, and the\n"
-  "# directory .cotdb if that is directly below the mount point. An existing cluster has to keep its own path.\n" },
+  "# The databases. recovery_lock is an empty file on the cluster filesystem. cotdb creates the file, and also the\n"
+  "# directory .cotdb if that is directly below the mount point. In an existing cluster, do not change the path.\n" },
 	{ LAYOUT_SMBD,
-  "# Samba. To run winbindd, too, give it the parameter winbindd=true.\n" },
+  "# Samba. To run winbindd too, give p_smbd the parameter winbindd=true.\n" },
 	{ "o_stack",
-  "# smbd needs cotdb on its node, and cotdb needs the filesystem. If Pacemaker does not mount that, take c_fs\n"
-  "# out of o_stack, and its set out of l_stack.\n" },
+  "# smbd needs cotdb on its node, and cotdb needs the filesystem. If Pacemaker does not mount the filesystem,\n"
+  "# remove c_fs from o_stack, and remove the set with c_fs from l_stack.\n" },
 	{ "p_ip1",
-  "# Addresses for clients. resource-stickiness keeps one where it is when a node comes back: each move ends its\n"
-  "# connections. `cotdb addresses add` configures further ones.\n"
+  "# The service addresses, to which clients connect. Each move resets an address's connections, so\n"
+  "# resource-stickiness stops it from moving back when a node returns. To add more, use `cotdb addresses add`.\n"
   "# CHANGE: ip, cidr_netmask and nic, twice\n"
-  "# CHANGE: with resource-agents 4.17 or later, add check_link_status=false after nic, twice. Otherwise a switch\n"
-  "# that restarts moves the addresses. Older agents do not have this parameter, and do not need it.\n" },
+  "# CHANGE: with resource-agents 4.17 or later, add check_link_status=false after nic, twice. Otherwise the\n"
+  "# addresses move when a switch restarts. Older agents do not have this parameter, and do not need it.\n" },
 	{ LAYOUT_IPS_ORDER,
-  "# An address stops before smbd. It is where smbd runs, each on a node of its own if there are enough.\n" },
+  "# An address stops before smbd. It runs only where smbd runs, and the addresses prefer different nodes.\n" },
 	{ "l_ip1_served",
-  "# It runs on a node only while smbd serves there, and leaves a node whose interface for it has lost its link.\n"
+  "# An address runs on a node only while smbd serves there, and leaves the node if its interface loses the link.\n"
   "# cotdb sets these node attributes; their names end with the id of a primitive.\n" },
 	{ "p_witness", "" },
 	{ "o_ip1_witness",
-  "# What starts after an address stops before it. Optional: an address that moves alone leaves the clone as it is\n" },
+  "# The clone starts after each address, and therefore stops before it. The orders are optional, so that the clone\n"
+  "# does not restart when a single address moves.\n" },
 	{ "p_ip1_nfs",
-  "# Each service address has a server of its own. With critical=false, one that fails does not move its address.\n"
+  "# Each service address has its own Ganesha instance. With critical=false, the address stays if its instance fails.\n"
   "# CHANGE: ip, and exports if the cluster filesystem is elsewhere\n" },
 	{ "p_ip2_nfs", "# The same for each further address. CHANGE: ip, exports\n" },
 	{ "p_events",
-  "# The events of each node. The scripts are in /etc/ctdb/events/legacy.\n" },
+  "# The events that concern a whole node. The scripts are in /etc/ctdb/events/legacy.\n" },
 	{ "p_ip1_events",
-  "# takeip and releaseip of one address, which leaves a node where the scripts keep failing. CHANGE: ip\n" },
+  "# The events takeip and releaseip of one address. The address leaves a node on which the scripts keep failing.\n"
+  "# CHANGE: ip\n" },
 	{ "p_ip2_events", "# The same for each further address. CHANGE: ip\n" },
 	/* clang-format on */
 };
@@ -92,7 +96,7 @@ static const struct example {
 	{ "witness",
 	  "clients of Samba's witness service move to another node before their address leaves",
 	  "configure.md says what smb.conf needs", layout_witness, "cotdb check" },
-	{ "nfs", "NFS 4.1 on the service addresses", "nfs.md says what comes first", nfs_add,
+	{ "nfs", "NFS 4.1 on the service addresses", "first follow the steps in nfs.md", nfs_add,
 	  "cotdb check" },
 	{ "events", "CTDB's event scripts", "see ocf_cotdb_events(7)", events_add, "cotdb check" },
 };
@@ -114,16 +118,15 @@ static void head(const struct example *e, enum layout_tool tool)
 	       name);
 	printf("#     %s\n#\n", e->next);
 	if (is_crm && (e->add == nfs_add || e->add == events_add))
-		puts("# crmsh 4.4 warns of an unknown attribute 'critical', and loads the file. "
-		     "Keep it: "
-		     "Pacemaker knows it.");
+		puts("# crmsh 4.4 warns that the attribute 'critical' is unknown. Pacemaker does "
+		     "know it, so leave it in.");
 	if (e->see == NULL)
-		puts("# Needed before: fencing, with a device for each "
-		     "node, and stonith-enabled=true.");
-	printf(is_crm ? "# Resources that have these names already are replaced. The same for pcs "
-			"is in %s.pcs.\n\n"
-		      : "# It changes all at once, or nothing when something is wrong. The same "
-			"for crmsh is in %s.crm.\nset -eu\n",
+		puts("# Set up fencing first, with a device for each node and "
+		     "stonith-enabled=true.");
+	printf(is_crm ? "# Existing resources with the same names are replaced. For pcs, use "
+			"%s.pcs.\n\n"
+		      : "# The script makes all changes at once, or none if there is an error. For "
+			"crmsh, use %s.crm.\nset -eu\n",
 	       name);
 }
 
