@@ -52,9 +52,10 @@ static void hold_restart(struct grace *g, const char *cause)
 
 static void group_event(struct group *group, enum group_event event, enum standing of)
 {
-	static const char *const causes[] = { [MEMBER_STARTED] = "a server has started",
-					      [MEMBER_LEAVING] = "another server is about to stop",
-					      [MEMBER_GONE] = "another server is gone",
+	static const char *const causes[] = { [MEMBER_STARTED] = "an instance has started",
+					      [MEMBER_LEAVING] =
+						  "another instance is about to stop",
+					      [MEMBER_GONE] = "another instance is gone",
 					      [GROUP_LOST] = "corosync is gone" };
 	struct grace *g = (struct grace *)group;
 
@@ -82,10 +83,10 @@ void grace_join(struct grace *g)
 		g->sound_ms = monotonic_ms() + SOUND_MS;
 	if (g->group.standing == UNPROTECTED)
 		keeper_log(LOG_WARNING,
-			   "this server keeps failing; until it has run for %u s, the others no "
+			   "this instance keeps failing; until it has run for %u s, the others no "
 			   "longer wait for it, and its clients cannot reclaim their locks",
 			   SOUND_MS / 1000U);
-	hold_restart(g, "this server has started");
+	hold_restart(g, "this instance has started");
 }
 
 void grace_confirm(struct grace *g)
@@ -173,7 +174,7 @@ static void question_step(struct grace *g, uint64_t now_ms)
 		keeper_log(
 		    LOG_WARNING,
 		    "new opens and locks have waited for %u s, until Pacemaker has fenced all "
-		    "lost nodes and started the NFS servers; see crm_mon",
+		    "lost nodes and started the NFS instances; see crm_mon",
 		    (unsigned int)((now_ms - g->since_ms) / 1000));
 	}
 }
@@ -215,7 +216,7 @@ static void expiry_step(struct grace *g, uint64_t now_ms)
 	if (is_due && now_ms >= g->expire_ms + EXPIRY_MS) {
 		keeper_flag_write(UNMARKED, true);
 		hold_restart(g,
-			     "the filesystem does not let this server mark the records of absent "
+			     "the filesystem does not let this instance mark the records of absent "
 			     "ones; it may be stalled, full or read-only");
 	} else if (is_due && g->expiry.pid == 0 && now_ms >= g->retry_ms &&
 		   !group_is_busy(&g->group)) {

@@ -90,7 +90,7 @@ static void start_wait(void)
 	keeper.reminded_ms = monotonic_ms();
 	keeper_log(
 	    LOG_WARNING,
-	    "this server has waited for %u s to start; see crm_mon, and repair the filesystem or "
+	    "this instance has waited for %u s to start; see crm_mon, and repair the filesystem or "
 	    "fence the node on which it hangs",
 	    (unsigned int)((keeper.reminded_ms - keeper.begun_ms) / 1000));
 }
@@ -200,8 +200,8 @@ static void leaving_announce(void)
 	while (!group_has_confirmed(group) && monotonic_ms() < end_ms && !server_is_gone())
 		events_handle(POLL_MS);
 	if (!server_is_gone() && !group_has_confirmed(group))
-		keeper_log(LOG_WARNING, "not all servers have confirmed their grace period; they "
-					"may grant this server's locks to others");
+		keeper_log(LOG_WARNING, "not all instances have confirmed their grace period; they "
+					"may grant this instance's locks to others");
 }
 
 /* Not through Pacemaker, whose stop would fail while the filesystem holds Ganesha */

@@ -102,7 +102,7 @@ static enum probe_result minor_probe(const char *address, uint32_t minor, uint64
 	(void)close(fd);
 	if (len < 0)
 		return error_result((int)-len, why);
-	*why = "the server refuses clients of NFS 4.1 and 4.2";
+	*why = "Ganesha refuses clients of NFS 4.1 and 4.2";
 	for (size_t i = 0; i < SUCCESS_WORDS; i++)
 		if (ntohl(reply[1 + i]) != success[i])
 			return PROBE_WRONG;

@@ -97,7 +97,7 @@ int stall_step(struct stall *s, struct grace *g)
 		return -1;
 	if (s->taint == NULL && g->asked_ms != 0 && now_ms >= g->asked_ms + ASKED_MS) {
 		server_suspend(s, true);
-		s->taint = "another server is away, and a stalled request may get its locks";
+		s->taint = "another instance is away, and a stalled request may get its locks";
 	}
 	if (s->taint == NULL)
 		return s->has_dlm ? ping_step(s, &g->group, now_ms) : -1;

@@ -63,7 +63,7 @@ static void result_take(struct watch *w)
 	state = field_text(t->result, "state", "");
 	if (strcmp(state, "restored") == 0)
 		log_warning(
-		    "the server's name was missing from DNS, and is registered again | name=%s",
+		    "the cluster's name was missing from DNS, and is registered again | name=%s",
 		    field_text(t->result, "name", "?"));
 	if (field(t->result, "why") != NULL && strcmp(state, "unchecked") != 0) {
 		t->task.due_ms = w->now_ms + (pause_ms > AGAIN_MS ? pause_ms : AGAIN_MS);

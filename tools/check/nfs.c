@@ -245,10 +245,10 @@ static void path_judge(const struct mounts *mounts, const struct mount *shared,
 		report(all, CIB_RULE_NFS_EXPORTS, x->node->line,
 		       "Ganesha follows no symbolic link in a Path; write %.160s", real);
 	} else if (is_root(m) && !is_root(shared)) {
-		report(
-		    all, CIB_RULE_NFS_EXPORTS, x->node->line,
-		    "%.160s is on each node's own root filesystem, and does not move with a server",
-		    x->path);
+		report(all, CIB_RULE_NFS_EXPORTS, x->node->line,
+		       "%.160s is on each node's own root filesystem, and does not move with an "
+		       "address",
+		       x->path);
 	}
 	if (strncmp(type, "fuse", strlen("fuse")) == 0)
 		report(all, CIB_RULE_NFS_EXPORTS, x->node->line,

@@ -333,7 +333,7 @@ static char *sentence_text(const struct domain_dns *d, bool was_tried)
 
 	if (d->host == NULL)
 		return text_format(
-		    "%sUpdate DNS, so that the server's name has exactly the service addresses.",
+		    "%sUpdate DNS, so that the cluster's name has exactly the service addresses.",
 		    d->state == DOMAIN_DNS_NO_MEMBER
 			? ""
 			: "Samba's configuration cannot be read on this node, lacks 'clustering = "

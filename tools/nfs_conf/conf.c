@@ -188,7 +188,7 @@ static void modules_judge(struct nfs_conf *c)
 		if (nfs_is_block(node, "EXPORT") && nfs_export_uses(c, node, "GLUSTER"))
 			nfs_conf_refuse(c, node->line,
 					"the FSAL GLUSTER is not supported, because its locks do "
-					"not hold between servers");
+					"not hold between NFS instances");
 }
 
 /* Ganesha drops a block for a repeated setting. Overriding that setting would bring the block back. */

@@ -127,7 +127,7 @@ static void nfs_judge(struct operation *o, json *step)
 	add_bool(step, "lacks_nfs", has_any && !has_own);
 	if (has_any && !has_own)
 		say(o,
-		    "Note: %s gets no NFS server. To add one, load a paragraph "
+		    "Note: %s gets no NFS instance. To add one, load a paragraph "
 		    "of the example nfs.crm or nfs.pcs for %s, as nfs.md says.",
 		    field_text(step, "address", ""), field_text(step, "resource", ""));
 }

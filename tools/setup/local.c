@@ -275,7 +275,7 @@ int local_restore(struct setup *s, const char *text, const char *old_path)
 				 "cannot keep the edited smb.conf as " EDITED ": %s",
 				 strerror(errno));
 	if (is_edited)
-		texts_add(&s->notes, "%s: the edited smb.conf is kept as " EDITED ".", s->node);
+		texts_add(&s->notes, "%s: the edited smb.conf is saved as " EDITED ".", s->node);
 	if (text != NULL && (error = conf_write(text, NULL)) == 0 && rename(BEFORE, old_path) != 0)
 		error = -errno;
 	if (text == NULL && rename(BEFORE, SMB_CONF_PATH) != 0 &&

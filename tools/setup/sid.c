@@ -23,7 +23,7 @@ char *sid_of(const char *conf)
 void sid_plan(struct setup *s)
 {
 	if (s->registry.text != NULL && registry_setting(s, SMB_SID_SETTING, NULL) == NULL)
-		texts_add(&s->plan, "registry: record the server's SID as " SMB_SID_SETTING);
+		texts_add(&s->plan, "registry: record the cluster's SID as " SMB_SID_SETTING);
 }
 
 /* A new cluster keeps the users of an earlier setup, and so their SID, whatever its name. In a finished cluster, another
@@ -38,7 +38,7 @@ int sid_record(struct setup *s)
 		return 0;
 	if ((sid = sid_of(local_cluster_conf())) == NULL)
 		return tool_fail(s->t, TOOL_EXIT_FAILED,
-				 "the server has no SID; see why net getlocalsid fails");
+				 "the cluster has no SID; see why net getlocalsid fails");
 	if (!is_same(recorded, sid))
 		code = command_change(
 		    s,

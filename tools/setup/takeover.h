@@ -11,7 +11,7 @@
 #define USERSHARES	"usershare max shares"
 #define KERBEROS_METHOD "kerberos method"
 /* The end of a refusal */
-#define TAKEOVER_BY_HAND "; see \"Servers that setup does not take over\" in takeover.md"
+#define TAKEOVER_BY_HAND "; see \"What setup cannot take over\" in takeover.md"
 
 /* Reads local_old_conf() into s->old.conf, and adds its shares to s->share. Refuses what a cluster cannot reproduce. */
 void takeover_read(struct setup *s);

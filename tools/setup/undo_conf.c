@@ -228,14 +228,14 @@ static void losses_name(const struct way_back *b)
 	if (b->has_joined)
 		texts_add(b->lost,
 			  "the membership of %s is not carried back. Its users cannot log in until "
-			  "the server joins it; they then have the same ids",
+			  "the old server joins it; they then have the same ids",
 			  smb_conf_text(b->cluster, 0, "realm", ""));
 	if (samba_binds_interfaces(b->cluster))
 		texts_add(b->lost, "\"interfaces = %s\" is not carried back: %s",
 			  smb_conf_text(b->cluster, 0, "interfaces", ""),
 			  samba_binds_interfaces(&b->s->old.conf)
 			      ? "the old server's own list counts again"
-			      : "the server listens on all interfaces");
+			      : "the old server listens on all interfaces");
 }
 
 char *undo_conf_make(struct setup *s, const struct samba_config *cluster, struct texts *lost)

@@ -375,11 +375,10 @@ static void own_status_read(struct setup *s)
 
 static void copy_plan(struct setup *s, const struct copy *c)
 {
-	texts_add(
-	    &s->plan,
-	    "%s: copy the users, passwords, groups, id mappings and share permissions back to "
-	    "its server%s, and keep the files that this replaces as *.before-undo",
-	    s->node, s->undo.is_same_member ? ", with the machine account" : "");
+	texts_add(&s->plan,
+		  "%s: copy the users, passwords, groups, id mappings and share permissions back "
+		  "to the old server%s, and save the files that this replaces as *.before-undo",
+		  s->node, s->undo.is_same_member ? ", with the machine account" : "");
 	replicas_warn(s, &c->replicas);
 	texts_add(&s->plan, "%s: %s", s->node,
 		  c->conf != NULL
@@ -420,7 +419,7 @@ void undo_server_plan(struct setup *s)
 	if (!s->undo.was_server || strcmp(attribute, UNSERVED) == 0) {
 		texts_add(&s->plan, "%s: restore smb.conf%s", s->node,
 			  s->undo.was_server
-			      ? "; its server has the users, passwords and shares from "
+			      ? "; the old server has the users, passwords and shares from "
 				"before the take-over"
 			      : "");
 		return;

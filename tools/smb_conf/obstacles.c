@@ -131,7 +131,7 @@ static void setting_check(const struct search *s, const char *section, const cha
 		o.fix = "write it without that name or variable";
 	} else if (strcmp(name, "msdfs proxy") == 0 && s->is_renamed &&
 		   refers_to(value, server_name(s))) {
-		o.why = "sends clients to a name that the server gives up";
+		o.why = "sends clients to the old name, which the cluster does not keep";
 		o.fix = "write the new name there";
 	} else if (name_equal(section, "IPC$") && strcmp(name, "available") != 0 &&
 		   strcmp(name, "path") != 0) {

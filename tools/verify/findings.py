@@ -20,10 +20,10 @@ TABLE = {
     "login-refused": (FAILED, "The login through {route} has failed: {status}.", "{fix}"),
     "login-not-tried": (UNKNOWN, "No login was tried through {routes}, so that the account is not locked.",
                         "Correct the login, and run verify again."),
-    "name-unresolved": (FAILED, "The server's name {host} does not resolve: {status}.",
+    "name-unresolved": (FAILED, "The cluster's name {host} does not resolve: {status}.",
                         "Check /etc/resolv.conf. If the domain's DNS lacks the name, run:\n"
                         "net ads dns register {host} {addresses} --force -P"),
-    "name-untested": (NOTE, "Users may not find the server as {host}: {reason}.", ""),
+    "name-untested": (NOTE, "Users may not find the cluster as {host}: {reason}.", ""),
     "one-node": (NOTE, "Only {node} was tested, with two connections. Nothing is proved across nodes.", ""),
     "shares-unlisted": (UNKNOWN, "Cannot list the shares of {route}: {status}. It may have some that were not tested.",
                         "Check that samba-dcerpcd can start there, or name the shares: cotdb verify -U USER SHARE..."),

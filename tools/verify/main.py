@@ -169,7 +169,7 @@ def verify(job: Job, directory: str, findings: Findings, progress: output.Progre
         for one in dict.fromkeys(outcome.findings):
             findings.add(one, share.label)
     move = failover_test(job, account, outcomes, nodes, findings, progress) if job.is_failover else None
-    progress.show("Resolving the server's name")
+    progress.show("Resolving the cluster's name")
     name_test(job, conf, routes, findings)
 
     def result(outcome: Outcome) -> str:

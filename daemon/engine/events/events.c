@@ -66,7 +66,8 @@ static void node_journal_change(struct engine *e, const struct core_node_status 
 		was->kept_out_boot_id = n->boot_id;
 		event.kind = EVENT_NODE_KEPT_OUT;
 		event.subject = reason_row(n->reason)->name;
-		journal_add(&event, "%s is kept out: %s", event.node, reason_row(n->reason)->text);
+		journal_add(&event, "%s is not admitted: %s", event.node,
+			    reason_row(n->reason)->text);
 	}
 	if (n->state != CORE_NODE_ACTIVE)
 		return;

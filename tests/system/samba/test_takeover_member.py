@@ -257,7 +257,7 @@ def test_the_manuals_steps_by_hand():
             write(c, conf, k=k)
         resources = page.blocks(page.sections("doc/by-hand.md")["The resources by hand"])[0]
         of_cotdb, of_smbd, _ = "\n".join(resources).split("\n\n")
-        copy, = page.blocks(page.sections("doc/takeover.md")["Servers that setup does not take over"])
+        copy, = page.blocks(page.sections("doc/takeover.md")["What setup cannot take over"])
         write(c, "\n".join(copy), "/run/copy")
         c.sh(1, f"set -e\n{of_cotdb}\ncrm_resource --wait; cotdb recovery --wait 2min; bash -e /run/copy", 280)
         for k in 1, 2:

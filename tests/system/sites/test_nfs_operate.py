@@ -15,7 +15,7 @@ from operating import cotdb
 from setting_up import wait_problems
 
 SERVERS = "p_ip1_nfs", "p_ip2_nfs"
-PAUSE = "all servers pause new opens and locks"
+PAUSE = "all instances pause new opens and locks"
 LOCKER = f"""import fcntl, signal
 file = open("/clusterfs/.cotdb/nfs-{FIRST}/lock", "a")
 fcntl.lockf(file, fcntl.LOCK_EX)
@@ -129,7 +129,7 @@ def check_waiting_server(c):
     pid = c.sh(source, "setsid python3 /run/locker </dev/null >/dev/null 2>&1 & echo $!")
     c.wait("it waits for the lock", lambda: "->" in c.sh(source, f"grep -w {pid.strip()} /proc/locks || true"), 30, 0.2)
     text = cotdb(c, 1, f"addresses empty {c.name(source)} --yes", 1)["error"]["text"]
-    assert "p_ip1_nfs is degraded" in text and "former server's locks" in text
+    assert "p_ip1_nfs is degraded" in text and "former instance's locks" in text
     assert setting_up.health_problems(c, 1)["nfs-down"]["detail"].startswith("p_ip1_nfs is degraded: ")
     c.sh(source, f"kill {pid}")
     wait_problems(c, 1, seconds=120)
@@ -313,7 +313,7 @@ def check_new_address(c):
     for k in 1, 2:
         c.sh(k, "touch /run/fail-takeip")
     done = c.run(1, "cotdb addresses add 10.77.0.203/24 --yes", 400)
-    assert "10.77.0.203 gets no NFS server" in done.stdout
+    assert "10.77.0.203 gets no NFS instance" in done.stdout
     assert done.returncode == 1 and "p_ip3_events has failed" in done.stderr, done
     for k in 1, 2:
         c.sh(k, "rm /run/fail-takeip")

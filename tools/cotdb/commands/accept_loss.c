@@ -207,7 +207,7 @@ static void loss_print(const struct tool *t, json *status, json *loss)
 				"databases if they have none.\n"
 				"Later changes are rolled back: old passwords and deleted users "
 				"may work again, and a uid may be\n"
-				"given out twice. With an empty secrets.tdb the server loses its "
+				"given out twice. With an empty secrets.tdb the cluster loses its "
 				"SID and its domain membership.");
 	(void)fflush(stdout);
 }

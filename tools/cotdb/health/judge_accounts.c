@@ -347,7 +347,7 @@ static void sid_judge(struct judge *j, const struct node *n)
 
 	if (texts_differ(expected, sid)) {
 		problem_addf(j, PROBLEM_SID_CHANGED, one, "the SID of %.20s is %s, and was %.80s",
-			     field_text(n->serving, "settings.netbios name", "the server"), sid,
+			     field_text(n->serving, "settings.netbios name", "the cluster"), sid,
 			     expected);
 	} else if (stale != NULL) {
 		one.advice = "smbd reads the SID only when it starts";

@@ -107,9 +107,9 @@ void dns_name_judge(struct judge *j, const struct node *n)
 	struct instance one = { .node = n->name };
 
 	if (field_is(facts, "state", "untested")) {
-		unknown_addf(j, "the server's name in DNS: %s", why);
+		unknown_addf(j, "the cluster's name in DNS: %s", why);
 	} else if (field_is(facts, "state", "unchecked")) {
-		not_tested_addf(j, "the server's name in DNS (%s)", why);
+		not_tested_addf(j, "the cluster's name in DNS (%s)", why);
 	} else if (field_is(facts, "state", "missing")) {
 		one.command = field_text(facts, "command", NULL);
 		if (one.command != NULL)

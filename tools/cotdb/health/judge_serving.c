@@ -113,7 +113,7 @@ static const struct fault {
 	bool is_of_mount;
 } faults[] = {
 	{ "hangs", "does not answer",
-	  "repair the storage, its servers or its network; users continue when it answers", true },
+	  "repair the storage, its hosts or its network; users continue when it answers", true },
 	{ "not-mounted", "is not mounted",
 	  "mount it; if Pacemaker should do that, crm_mon -1rf shows why it has not; if only some "
 	  "nodes are "

@@ -146,7 +146,7 @@ void identities_compare(struct judge *j, const struct node *first, const struct 
 
 	if (texts_differ(ours, theirs))
 		problem_addf(j, PROBLEM_SETTINGS_DIFFER, one,
-			     "the server's SID is %s, but %s on %s", theirs, ours, first->name);
+			     "the cluster's SID is %s, but %s on %s", theirs, ours, first->name);
 	one.advice = "keep that file on the cluster filesystem, where no user can change it";
 	if (first->has_directories && n->has_directories &&
 	    texts_differ(field_text(first->serving, "directories.username_map", NULL),
