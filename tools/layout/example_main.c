@@ -95,7 +95,7 @@ static const struct example {
 	{ "mount", "the mount that `cotdb setup` needs", NULL, mount_add, "crm_mon -1" },
 	{ "witness",
 	  "clients of Samba's witness service move to another node before their address leaves",
-	  "configure.md says what smb.conf needs", layout_witness, "cotdb check" },
+	  "service-addresses.md says what smb.conf needs", layout_witness, "cotdb check" },
 	{ "nfs", "NFS 4.1 on the service addresses", "first follow the steps in nfs.md", nfs_add,
 	  "cotdb check" },
 	{ "events", "CTDB's event scripts", "see ocf_cotdb_events(7)", events_add, "cotdb check" },
