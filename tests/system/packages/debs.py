@@ -2,7 +2,7 @@
 """debs.py: cotdb's Debian packages, for the tests of the packages and for the virtual machines with systemd.
 
 A fresh Debian builds them from the files of the tarball, with what they declare to need, by the commands that
-doc/install.md has. That includes `make check`. They are kept until one of the files changes that it may use.
+doc/packages.md has. That includes `make check`. They are kept until one of the files changes that it may use.
 
 $COTDB_PACKAGES: a directory with packages that are to be tested instead.
 """

@@ -57,7 +57,7 @@ def fix(c, finding):
 
 def typed(word):
     """The block of the manual that has this word"""
-    section = page.sections("doc/by-hand.md")["A node that was a single server"]
+    section = page.sections("doc/by-hand.md")["A node that ran a single Samba"]
     return next(block for block in page.blocks(section) if word in block[0])
 
 

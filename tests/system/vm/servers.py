@@ -1,11 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """servers.py: machines as an admin has them, with systemd as process 1, and an admin who types what the pages say.
 
-    with started(WithPcs, 2) as lab:        # doc/install.md is typed, and clients work
+    with started(WithPcs, 2) as lab:        # the pages are typed, and clients work
         with lab.planned("a reboot", 2):
             lab.type(2, "reboot")
 
-With crmsh the file server is made by doc/tour.md, up to its Linux client. With pcs it is made by doc/by-hand.md.
+With crmsh the cluster is made by doc/fencing.md, and the file server by doc/tour.md, up to its Linux client. With pcs
+they are made by doc/install.md and doc/by-hand.md. GFS2 is made by doc/filesystems.md.
 Nothing stands in for a command but `editor`, and guest/cibadmin, which lengthens the time-outs of setup's resources.
 The hosts have the pages' names and, but for the network, their addresses.
 """
@@ -32,6 +33,8 @@ import page                                                                     
 SYSTEM = ["TERM=dumb", "systemd.show_status=no", "systemd.journald.forward_to_console=yes",
           "systemd.default_timeout_start_sec=600"]
 INSTALL = page.sections("doc/install.md")
+FENCING = page.sections("doc/fencing.md")
+GFS2 = page.commands(page.sections("doc/filesystems.md")["GFS2 and OCFS2"])
 BY_HAND = page.sections("doc/by-hand.md")
 TOUR = {heading: [command for _, command in page.commands(text)]
         for heading, text in page.sections("doc/tour.md").items()}
@@ -53,12 +56,12 @@ FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
              "cotdb check": f"cotdb check --timeout={SLOW}",
              "cotdb verify": f"cotdb verify --timeout={SLOW // 4}",
              "cotdb wait-serving": f"cotdb wait-serving --timeout={START}",
-             "AGENT OPTIONS": "fence_sandbox 'pcmk_host_map=fs1:node1;fs2:node2;fs3:node3'",
-             "pcmk_delay_base=fs1:5s": "pcmk_delay_base=fs1:5s op monitor interval=600s timeout=200s "
-                                       "op start interval=0s timeout=200s",
              "editor ": f"sed -i -E -e 's/192[.]0[.]2[.]/{CLUSTER_NET}./g' "
                         f"-e 's/recovery_lock=/{PATIENT} &/' "
                         r"-e 's/( (interval|timeout)=[1-9][0-9]*)s/\10s/g' "}
+# These machines have no BMCs
+POWER_SWITCH = ("pcs stonith create p_fence fence_sandbox 'pcmk_host_map=fs1:node1;fs2:node2;fs3:node3' "
+                "pcmk_delay_base=fs1:5s op monitor interval=600s timeout=200s op start interval=0s timeout=200s")
 ANSWERS = {r"passwd|pcs host auth|smbpasswd|smbclient": PASSWORD, r"apt|mkfs": "y"}
 AT_TERMINAL = {"cotdb setup": ["yes"], "cotdb verify": [PASSWORD, "yes"]}      # these ask only there
 # In the journal: of Pacemaker, of cotdb, of systemd. pacemaker-based forks a "disk-writer" for the CIB, and that
@@ -96,8 +99,8 @@ class Client:
 
 class Servers(Lab):
     """What does not depend on the admin's tools"""
-    cluster_block: int      # of "A new cluster"
-    unused: list[str]       # units
+    new_cluster: list[tuple[str, str]]      # the commands that make one of two nodes, with fencing
+    unused: list[str]                       # units
 
     def __init__(self, directory: str, n: int) -> None:
         super().__init__(directory, n)
@@ -130,11 +133,12 @@ class Servers(Lab):
                 command = shlex.join(["python3", "-ESB", server_disk.TOOLS + "/terminal.py", command, *lines])
         return self.sh(k, f"exec 2>&1; cd /root; {answers}{command}", 2 * START)
 
-    def type_block(self, lines: list[str]) -> None:
-        for host, command in page.commands("".join(f"    {line}\n" for line in lines)):
-            self.type(HOSTS.index(host) + 1, command)
+    def type_on_two(self, commands: list[tuple[str, str]]) -> None:
+        for host, command in commands:
+            for k in (1, 2) if host == "all" else [HOSTS.index(host) + 1]:
+                self.type(k, command)
 
-    # ---- doc/install.md --------------------------------------------------------------------------
+    # ---- the installation ------------------------------------------------------------------------
 
     def install(self, k: int) -> None:
         """From the first boot to a node with the packages and a user."""
@@ -145,10 +149,10 @@ class Servers(Lab):
             self.type(k, command)
 
     def cluster_make(self) -> None:
-        self.type_block(page.blocks(INSTALL["A new cluster"])[self.cluster_block])
+        self.type_on_two(self.new_cluster)
         for k in 1, 2:
             expect("2Node" in self.sh(k, "corosync-quorumtool -s"), "either node alone would have quorum")
-        self.type_block(*page.blocks(INSTALL["Create the filesystem"]))
+        self.type_on_two(GFS2)
         self.sh(1, "crm_attribute -n load-threshold -v 0%")     # or Pacemaker does one thing at a time
 
     def checked(self, k: int) -> None:
@@ -224,7 +228,7 @@ class Servers(Lab):
 
 
 class WithCrmsh(Servers):
-    cluster_block, unused = 0, ["pcsd", "pcsd-ruby"]
+    new_cluster, unused = page.commands(FENCING["SBD with a disk"]), ["pcsd", "pcsd-ruby"]
 
     def samba_units(self, k: int) -> list[str]:
         """Those that systemd runs, or would start at a boot"""
@@ -278,7 +282,9 @@ class WithCrmsh(Servers):
 
 
 class WithPcs(Servers):
-    cluster_block, unused = 1, []
+    new_cluster = [*((host, command.replace(" fs3", "")) for host, command in page.commands(INSTALL["A new cluster"])),
+                   ("fs1", POWER_SWITCH)]
+    unused = []
 
     def install(self, k: int) -> None:
         super().install(k)
