@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """page.py: what README and the pages of doc/ say that an admin types: blocks that are indented by four spaces below a
-heading. A command of doc/operations.md stands behind the name of the node where it is typed: "fs1# crm_mon -1"."""
+heading. A command of an admin's task stands behind the name of the node where it is typed: "fs1# crm_mon -1"."""
 import os
 import re
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""Types "Update and reboot all nodes" of doc/operations.md, with and without a new Samba, while clients are at work."""
+"""Types "Update and reboot all nodes" of doc/upgrades.md, with and without a new Samba, while clients are at work."""
 import concurrent.futures
 
 import pytest
@@ -64,7 +64,7 @@ def empty_with_clients(c, k, command):
 @pytest.mark.parametrize("offers_samba", [False, True], ids=["same-samba", "new-samba"])
 def test_procedure(cluster, offers_samba):
     question, for_samba, for_each, at_last = ([page.PROMPT.fullmatch(line).groups() for line in block]
-                                              for block in page.blocks(page.sections("doc/operations.md")[HEADING]))
+                                              for block in page.blocks(page.sections("doc/upgrades.md")[HEADING]))
     c = Site(offers_samba).__enter__()
     old, n_waited_for = version(c, 1), 0
     if "samba" in [c.type(*line) for line in question][-1]:

@@ -40,20 +40,14 @@ class Admin(Samba, Life):
             self.sandbox("start", host)
         self.sandbox("wait", *hosts, "--no-daemon", "--timeout", 180, timeout=200)
 
-    def translated(self, command):
-        """With pcs, by the table of doc/operations.md."""
-        for row in page.table(page.read("doc/operations.md"), "crmsh"):
-            crmsh, pcs = (page.codes(cell)[0] for cell in row)
-            found = re.fullmatch(re.escape(crmsh).replace("NODE", r"(\S+)"), command)
-            if found:
-                return pcs.replace("NODE", *found.groups()) if found.groups() else pcs
-        return command
+    def for_tool(self, command):
+        """A command for pcs may have that for crmsh in a comment."""
+        pcs, _, crmsh = command.partition("  # crmsh: ")
+        return pcs.strip() if self.has_pcs or not crmsh else crmsh
 
     def type(self, host, command, may_end=(0,)):
         """Who types on a node that is off has switched all on before."""
-        if self.has_pcs:
-            command = self.translated(command)
-        command = command.replace(*NETWORK)
+        command = self.for_tool(command).replace(*NETWORK)
         for pattern, stand_in in STAND_INS:
             found = re.fullmatch(pattern, command)
             if found:
@@ -144,7 +138,7 @@ def edit(c, host):
 
 
 def edit_token(c, host):
-    token = next(b[0] for b in page.blocks(page.sections("doc/operations.md")[c.task]) if b[0].startswith("token:"))
+    token = next(b[0] for b in page.blocks(page.sections("doc/nodes.md")[c.task]) if b[0].startswith("token:"))
     path = c.path(host, COROSYNC_CONF)
     base.write(path, re.sub(r"token: \d+", token, base.read(path)))
 
@@ -152,7 +146,7 @@ def edit_token(c, host):
 def edit_nodelist(c, host):
     """The node of the page's example is taken out of corosync.conf, or put in if it is not there, and two_node set as
     the page says."""
-    blocks = page.blocks(page.sections("doc/operations.md")["Add a node"])
+    blocks = page.blocks(page.sections("doc/nodes.md")["Add a node"])
     entry = "\n".join(next(b for b in blocks if b[0] == "node {"))
     entry, path = entry.replace(*NETWORK), c.path(host, COROSYNC_CONF)
     name = re.search("name: (.*)", entry).group(1)
@@ -192,7 +186,7 @@ def set_up(c, host, arguments):
 def prepared_by_hand(c, host):
     """What the page has in place of setup, for a cluster that is configured by hand"""
     copy(c, HOSTS[0], "/etc/samba/smb.conf", host, "/etc/samba/")
-    c.sh(HOSTS.index(host) + 1, "crm_resource --wait; crm resource cleanup p_smbd && cotdb wait-serving", 400)
+    c.sh(HOSTS.index(host) + 1, "crm_resource --wait; crm_resource --cleanup -r p_smbd && cotdb wait-serving", 400)
 
 
 def verified(c, host, user, options):

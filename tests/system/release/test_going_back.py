@@ -16,7 +16,7 @@ def test_a_parameter_changes_after_a_downgrade(cluster):
     """The agents of 0.2 cannot reload, and Pacemaker has to forget that today's can"""
     old = release.old_release("0.2")
     step = "%s\n%s\n" % re.search(r"restart Pacemaker on it:\s+`(.*?)`, then\s+`(.*?)`",
-                                  base.read(SOURCE + "/doc/operations.md")).groups()
+                                  base.read(SOURCE + "/doc/upgrades.md")).groups()
     c = cluster(2, "--token", "3000")
     for k in 1, 2:
         c.standby(k, at=k)

@@ -78,7 +78,7 @@ def test_there_and_back(cluster, monkeypatch):
             c.sh(k, f"umount --lazy /clusterfs/share/{name}")
 
     unmount("first")
-    with open(os.path.dirname(__file__) + "/../../../doc/operations.md") as page:
+    with open(os.path.dirname(__file__) + "/../../../doc/upgrades.md") as page:
         c.sh(1, re.search("`(crm configure order o_ips_start .*?)`", page.read())[1])
     install(old)
     assert new_mount_holds_locks(c, "back") and not holder.lock(0), "it has kept its lock"

@@ -34,7 +34,7 @@ def gets_in(c):
 def test_as_the_manual_says(cluster):
     c = denying_cluster(cluster)
     refuses(c, "cotdb setup --name DATA", '"Rename the server" in operations.md')
-    for _, command in page.commands(page.sections("doc/operations.md")["Rename the server"]):
+    for _, command in page.commands(page.sections("doc/domain.md")["Rename the cluster"]):
         c.sh(1, command + " --yes" * command.endswith("rolling-restart"), 400)
     assert c.sh(2, "net getlocalsid").startswith("SID for domain DATA") and gets_in(c) == [False, False]
     wait_problems(c, 2)

@@ -16,7 +16,7 @@ sys.path.insert(0, SOURCE + "/tests/system/docs")
 import page                                                                     # noqa: E402
 
 pytestmark = pytest.mark.long
-SECTION = page.sections("doc/operations.md")["Start at a second site"]
+SECTION = page.sections("doc/backups.md")["Start at a second site"]
 IN_SANDBOX = {"192.0.2.11-12/24": "10.77.0.201-202/24 --yes", "/var/backups": "/clusterfs",
               "-U alice": "-A /clusterfs/login"}
 NAMES_A_NODE = re.compile(r"pnn \d|unknown\(|start (cotdb|the node|the missing)")

@@ -162,7 +162,7 @@ def test_join_later_in_place_of_another_server():
 
 @pytest.mark.seconds(900)
 def test_a_member_is_renamed():
-    """As in doc/operations.md"""
+    """As in doc/domain.md"""
     with BeforeSetup(2, *BARE) as c:
         credentials(c)
         prepare_by_hand(c, f"{SETUP} {JOIN}")
