@@ -43,14 +43,14 @@ static void addresses_write(struct migrate_writer *w)
 		migrate_comment(
 		    w, "IPaddr2 could not be asked on this machine. With resource-agents 4.17 or "
 		       "later, add " ADDRESS_LINK_CHECK
-		       "=false to each address: configure.md, \"A switch that restarts\".");
+		       "=false to each address: service-addresses.md, \"A switch that restarts\".");
 	layout_addresses(&plan, &spec);
 	for (size_t i = 0, k = 0; i < plan.n; i++)
 		if (plan.object[i]->kind == LAYOUT_PRIMITIVE)
 			nic_add(w, &c->address[k++], plan.object[i]);
 	migrate_write_plan(w, &plan);
 	migrate_comment(w, "With this, the addresses of a lost node move up to two seconds "
-			   "earlier: configure.md, \"Addresses\".");
+			   "earlier: service-addresses.md, \"When an address moves\".");
 	layout_properties(&plan, &spec);
 	migrate_write_plan(w, &plan);
 	w->addresses = c->addresses;

@@ -177,10 +177,10 @@ void cluster_properties_check(struct setup *s)
 	else if (!cib_has_fencing_device(s->cib))
 		setup_refuse(
 		    s, "there is no fencing device; add one, or let SBD use the nodes' watchdogs "
-		       "(install.md, \"Choose the fencing\")");
+		       "(fencing.md, \"Choose the fencing\")");
 	if (cib_has_watchdog_fencing(s->cib) && is_two_node())
 		setup_refuse(s, "fencing by watchdog needs a third node or a quorum device "
-				"(install.md, \"Without a fencing device\")");
+				"(fencing.md, \"Without a fencing device\")");
 	if (cib_hands_off(s->cib, NULL, NULL) != CIB_MANAGED)
 		setup_refuse(s, "Pacemaker would not start anything; end its maintenance-mode");
 	if (!cib_is_true(cib_property(s->cib, "symmetric-cluster"), true))

@@ -29,7 +29,7 @@ static void name_check(struct setup *s, const char *now)
 		setup_refuse(
 		    s,
 		    "the cluster is set up as %s already, and its users' SIDs depend on that "
-		    "name; see \"Rename the server\" in operations.md",
+		    "name; see \"Rename the cluster\" in domain.md",
 		    now);
 	else if (now != NULL && !name_equal(now, s->name))
 		setup_refuse(

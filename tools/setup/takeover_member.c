@@ -99,7 +99,7 @@ static void keytab_check(struct setup *s)
 		    &s->plan,
 		    "the keytab is not copied, and smbd needs none. From Samba 4.21 on, a node "
 		    "that changes the machine password replaces its own keytab; see "
-		    "\"Keytabs\" in operations.md");
+		    "\"Keytabs\" in domain.md");
 }
 
 /* ---- the name ---- */

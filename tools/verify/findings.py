@@ -83,7 +83,7 @@ TABLE = {
                         "See crm_mon -1rf for failed actions and fail counts, and run cotdb health."),
     "not-kept": (FAILED, "The connections to {address} have not stayed through its move: {reason}.",
                  "Run cotdb check. The network has to let each node send from the clients' and the service addresses; "
-                 "see doc/configure.md. If it cannot, empty the nodes that keep connections, and then turn "
+                 "see doc/service-addresses.md. If it cannot, empty the nodes that keep connections, and then turn "
                  "keep_connections off."),
     "partly-kept": (NOTE, "Not all connections to {address} have stayed: {reason}. These clients may be switched off, "
                     "or on a network that does not allow it.", ""),
@@ -94,7 +94,7 @@ TABLE = {
                         "Run cotdb check, which reports network cards that merge packets. Check that all nodes have "
                         "the same MTU, and that no firewall drops large packets between them. Until that is repaired, "
                         "empty the nodes that keep connections, and turn keep_connections off; see "
-                        "doc/configure.md."),
+                        "doc/service-addresses.md."),
     "transfer-untested": (NOTE, "Only small packets were tested through the kept connections to {address}, because "
                           "{reason}. To test large ones, copy a large file to and from a client that was connected "
                           "before the move.", ""),

@@ -131,7 +131,7 @@ def failover_test(job: Job, account: Account, outcomes: dict[Share, Outcome], no
     if findings.verdict() == FAILED:
         reason, fix = "other tests have failed", "Repair that first."
     elif address is None:
-        reason, fix = "Pacemaker has no service address", "Add one; see doc/configure.md."
+        reason, fix = "Pacemaker has no service address", "Add one with `cotdb addresses add`."
     elif len(nodes) == 1 and any(node["role"] == "passive" for node in job.nodes):
         reason, fix = "the passive node has no smbd to move it to", \
             "To try a failover, put the active node on standby, and run verify again."

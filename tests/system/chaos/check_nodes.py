@@ -19,7 +19,7 @@ from walk_history import violation
 from walk_steps import ANY, KINDS, OWN, SERVICE_BREAKS, TROUBLE
 
 GRACE_S = 2
-# After these Pacemaker finds the daemon running, and then restarts it instead of a reload (doc/operations.md)
+# After these Pacemaker finds the daemon running, and then restarts it instead of a reload (doc/maintenance.md)
 PROBING = {"cleanup", "refresh"}
 
 

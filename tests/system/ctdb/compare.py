@@ -190,7 +190,7 @@ TAIL = """
 |---|---|---|
 | The recovery lock's directory is missing. | There is no leader until the directory is back. | \
 The active nodes keep serving and have a leader, but no other node can join. \
-`.cotdb` is [created again](configure.md#recovery-lock). |
+`.cotdb` is [created again](recovery-lock.md#choose-the-lock). |
 | The process of `ctdb getpid` is stopped for 10 s. | It continues afterwards. | \
 It is killed after `hang_timeout` and restarted, which disconnects the node's clients. |
 | A node returns, as after `enable` or `continue`. | Addresses move back, unless `NoIPFailback` is set. | \

@@ -33,7 +33,7 @@ def gets_in(c):
 @pytest.mark.seconds(600)
 def test_as_the_manual_says(cluster):
     c = denying_cluster(cluster)
-    refuses(c, "cotdb setup --name DATA", '"Rename the server" in operations.md')
+    refuses(c, "cotdb setup --name DATA", '"Rename the cluster" in domain.md')
     for _, command in page.commands(page.sections("doc/domain.md")["Rename the cluster"]):
         c.sh(1, command + " --yes" * command.endswith("rolling-restart"), 400)
     assert c.sh(2, "net getlocalsid").startswith("SID for domain DATA") and gets_in(c) == [False, False]

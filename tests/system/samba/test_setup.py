@@ -110,7 +110,7 @@ def test_interrupted_repeated_and_undone(cluster):
     c.sh(1, "net conf setparm projects comment mine")
     complete = state(c), c.sh(1, "net conf list")
     assert not answer(c, 1, odd)["changed"]
-    refuses(c, odd + " --name OTHER", "set up as FILES already.*Rename the server")
+    refuses(c, odd + " --name OTHER", "set up as FILES already.*Rename the cluster")
     assert answer(c, 1, odd + " --address 10.77.0.203 --dry-run")["changed"]
     refuses(c, SETUP.replace("/projects", "/other"), "has the path /clusterfs/projects already")
     assert (state(c), c.sh(1, "net conf list")) == complete

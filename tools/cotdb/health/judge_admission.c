@@ -44,7 +44,7 @@ static const struct refusal {
 	  "if all nodes report this, check the controller's clock too",
 	  NULL },
 	{ "domain", "keytab", PROBLEM_DOMAIN_UNUSABLE, NO_TICKETS,
-	  "see 'Keytabs' in operations.md for how to keep it current; to update it, on these nodes",
+	  "see 'Keytabs' in domain.md for how to keep it current; to update it, on these nodes",
 	  "net ads keytab create -P" },
 	{ "domain", NULL, PROBLEM_DOMAIN_UNUSABLE, NULL, NULL, NULL },
 };
