@@ -134,7 +134,7 @@ void wipe_asked(struct core *c, const struct question *q)
 	db->wipe.ballot = ballot;
 	why = wipe_obstacle(c);
 	if (!view_member(c, c->self)->is_planned) {
-		wipe_move(c, db, WIPE_WATCHED, "this node is kept out");
+		wipe_move(c, db, WIPE_WATCHED, "this node is not admitted");
 	} else if (why != NULL) {
 		wipe_move(c, db, WIPE_WATCHED, why);
 		wipe_vote(c, db, false, why);

@@ -129,7 +129,7 @@ static const char *node_absence(const struct core *c, struct pnn pnn)
 	const struct member *m = view_member(c, pnn);
 
 	if (m != NULL)
-		return m->kept_out != REASON_NONE ? " (kept out)" : " (its disk is new)";
+		return m->kept_out != REASON_NONE ? " (not admitted)" : " (its disk is new)";
 	if (node_is_unlisted(c, pnn))
 		return CORE_UNLISTED;
 	return core_node_is_in_ring(c, pnn) ? " (on, but cotdb does not run there)" : " (off)";

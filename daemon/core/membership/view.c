@@ -423,7 +423,7 @@ static void view_activate(struct core *c)
 	if (!self->is_planned) {
 		c->membership->reason = link_verdict(c, admission_verdict(c, self->kept_out));
 		core_log(c, CORE_LOG_ERROR,
-			 "this node is kept out: %s%s%s | leader=%s generation=%u",
+			 "this node is not admitted: %s%s%s | leader=%s generation=%u",
 			 reason_row(c->membership->reason)->text,
 			 c->membership->reclock.text[0] ? ": " : "", c->membership->reclock.text,
 			 node_label(c, leader).text, generation);
