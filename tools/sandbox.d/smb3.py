@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 
 from samba import credentials, gensec, param
 
-NEGOTIATE, SESSION_SETUP, TREE_CONNECT, CREATE, CLOSE = 0, 1, 3, 5, 6
+NEGOTIATE, SESSION_SETUP, TREE_CONNECT, TREE_DISCONNECT, CREATE, CLOSE = 0, 1, 3, 4, 5, 6
 READ, WRITE, LOCK, ECHO, QUERY_DIRECTORY, SET_INFO = 8, 9, 10, 13, 14, 17
 SUCCESS, PENDING, MORE_PROCESSING_REQUIRED = 0, 0x103, 0xC0000016
 SHARING_VIOLATION, LOCK_CONFLICT, LOCK_NOT_GRANTED = CONFLICTS = 0xC0000043, 0xC0000054, 0xC0000055
@@ -137,6 +137,9 @@ class Connection:
     def tree_connect(self, share: str) -> int:
         path = f"\\\\{self.host}\\{share}".encode("utf-16le")
         return self.call(TREE_CONNECT, struct.pack("<HHHH", 9, 0, HEADER.size + 8, len(path)) + path)
+
+    def tree_disconnect(self) -> int:
+        return self.call(TREE_DISCONNECT, struct.pack("<HH", 4, 0))
 
     def open(self, name: str, sharing: int, access: int = READ_AND_WRITE, options: int = 0,
              contexts: dict[bytes, bytes] | None = None, oplock: int = 0) -> tuple[int, bytes]:
