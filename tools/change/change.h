@@ -28,8 +28,7 @@
 /* For a plan that stops a server of ocf:cotdb:nfs */
 #define NFS_PAUSE                                                                                  \
 	"NFS: whenever an instance stops or starts, all instances pause new opens and locks for "  \
-	"about "                                                                                   \
-	"a minute. It is unknown which NFS clients have open files or locks."
+	"about a minute. It is unknown which NFS clients have open files or locks."
 
 /* The cluster at one moment. The next cluster_state_read() invalidates everything borrowed from it. */
 struct cluster_state {

@@ -59,8 +59,8 @@ def check_reloads(c):
         for _ in range(2):      # Ganesha reads the second text only when it has applied the first
             reload(c, exports().replace(right, wrong))
         assert statuses("more") == statuses("projects") == {nfs41.OK}
-        # Pacemaker records a monitor's reason only when its exit code changes, so health shows the first mistake
-        c.wait("health says so", lambda: "not reloaded: syntax error" in c.run(1, "cotdb health").stdout, 20, 1)
+        if wrong == "RW":       # the first mistake: Pacemaker records a monitor's reason only when its code changes
+            c.wait("health says so", lambda: "not reloaded: syntax error" in c.run(1, "cotdb health").stdout, 20, 1)
 
     writer = opened(c, FIRST, "projects/after-reload")
     reload(c, exports().replace("10.77.0.0/24", "192.0.2.0/24"))
