@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_devices.c: which nodes have no fencing device? After the loss of such a node the others wait
- * for ever.
+ * cib_devices.c: which nodes have no working fencing device? After the loss of such a node the others
+ * wait for ever.
  *
  * Pacemaker's fencer matches a device to a node by pcmk_host_check ("Special Meta-Attributes for
  * Fencing Resources" in Pacemaker Explained): static-list means the names in pcmk_host_list and
@@ -12,6 +12,7 @@
 #include "config.h"
 #include "cib_private.h"
 
+#include <stdio.h>
 #include <strings.h>
 
 /* Separators. In pcmk_host_list a name ends at LIST_END. In pcmk_host_map it ends at ':' or '=', and the port after
@@ -62,6 +63,28 @@ bool cib_device_may_fence(const struct cib_primitive *p, const char *name)
 	return !is_static || list_has(list, name) || map_has(map, name);
 }
 
+/* Whether the device has failed to start on each online node that could fence this one. A start only asks the device for
+ * its status, so that happens with a wrong address or password. Pacemaker then sets the fail count to INFINITY. */
+static bool has_failed_on_others(const struct cib *cib, const struct cib_primitive *p,
+				 const char *name)
+{
+	char attribute[CIB_NAME_SIZE + sizeof("fail-count-#start_0")];
+	bool has_failed = false;
+
+	(void)snprintf(attribute, sizeof(attribute), "fail-count-%s#start_0",
+		       p->id != NULL ? p->id : "");
+	for (const struct cib_node *n = cib->nodes; n < cib->nodes + cib->n_nodes; n++) {
+		if (n->is_remote || n->name == NULL || strcasecmp(n->name, name) == 0 ||
+		    !cib_node_is_online(n))
+			continue;
+		if (cib_score(cib_pair_value(n->transient, n->n_transient, attribute)) <
+		    cib_score("INFINITY"))
+			return false;
+		has_failed = true;
+	}
+	return has_failed;
+}
+
 /* Whether a fencing device of that name (NULL: any) is there and may fence this node */
 static bool has_device(const struct cib *cib, const char *id, size_t len, const char *name)
 {
@@ -73,7 +96,7 @@ static bool has_device(const struct cib *cib, const char *id, size_t len, const 
 		if (id != NULL &&
 		    (p->id == NULL || strlen(p->id) != len || strncmp(p->id, id, len) != 0))
 			continue;
-		if (cib_device_may_fence(p, name))
+		if (cib_device_may_fence(p, name) && !has_failed_on_others(cib, p, name))
 			return true;
 	}
 	return false;

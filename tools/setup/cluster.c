@@ -79,7 +79,8 @@ static void server_check(struct setup *s, const struct cib_node *node)
 		    node->name);
 	if (cib_has_fencing_device(s->cib) && !cib_may_fence(s->cib, node->name))
 		texts_add(s->stage == SETUP_NEW ? &s->refusals : &s->notes,
-			  "no fencing device covers %s; add it to one (configure.md, \"Fencing\")",
+			  "no working fencing device covers %s; add it to one, or correct its "
+			  "device and clean that up (configure.md, \"Fencing\")",
 			  node->name);
 }
 

@@ -333,6 +333,45 @@ static void devices_for_all(void **state)
 	}
 }
 
+/* A device with a wrong password starts on no node. What counts is whether the other nodes can use it. */
+static void devices_that_have_failed(void **state)
+{
+#define STATE(id, crmd, count)                                                                     \
+	"<node_state id=\"" id "\" uname=\"node" id "\" crmd=\"" crmd "\"><transient_attributes>"  \
+	"<instance_attributes><nvpair name=\"fail-count-f#start_0\" value=\"" count "\"/>"         \
+	"</instance_attributes></transient_attributes></node_state>"
+#define FAILED(id) STATE(id, "online", "INFINITY")
+	static const char format[] =
+	    "<cib><configuration><nodes><node id=\"1\" uname=\"node1\"/><node id=\"2\" "
+	    "uname=\"node2\"/><node id=\"3\" uname=\"node3\"/></nodes><resources><primitive "
+	    "id=\"f\" class=\"stonith\" type=\"fence_x\"/></resources></configuration>"
+	    "<status>%s</status></cib>";
+	static const struct {
+		const char *status;
+		bool may_fence_node1;
+	} cases[] = {
+		{ "", true },
+		{ FAILED("1") FAILED("2") FAILED("3"), false },
+		{ STATE("1", "online", "0") FAILED("2") FAILED("3"), false },
+		{ FAILED("1") FAILED("2") STATE("3", "online", "1"), true },
+		{ FAILED("1") FAILED("2") STATE("3", "offline", "0"), false },
+		{ FAILED("1") STATE("2", "offline", "INFINITY"), true },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		char text[4096], error[CIB_TEXT_SIZE];
+		struct cib *cib = NULL;
+
+		snprintf(text, sizeof(text), format, cases[i].status);
+		if (cib_of_text(text, strlen(text), &cib, error, sizeof(error)) != 0)
+			fail_msg("%s", error);
+		if (cib_may_fence(cib, "node1") != cases[i].may_fence_node1)
+			fail_msg("case %zu", i);
+		cib_free(cib);
+	}
+}
+
 static void devices_by_topology_or_watchdog(void **state)
 {
 #define LEVEL(target, devices)                                                                     \
@@ -651,6 +690,7 @@ int main(void)
 		cmocka_unit_test(cures_of_operations),
 		cmocka_unit_test(quorum_policy),
 		cmocka_unit_test(devices_for_all),
+		cmocka_unit_test(devices_that_have_failed),
 		cmocka_unit_test(devices_by_topology_or_watchdog),
 		cmocka_unit_test(devices_in_levels),
 		cmocka_unit_test(around_the_primitive),
