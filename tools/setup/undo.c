@@ -8,7 +8,7 @@
 #include "daemon/cib/cib_graph.h"
 
 #define FOLLOWERS_LEFT                                                                             \
-	"the resources for NFS or for event scripts cannot run without the file server"
+	"the resources for NFS or for event scripts cannot run without the file service"
 
 static bool is_foreign(const struct texts *own, const char *id)
 {
@@ -54,7 +54,7 @@ static bool constraint_goes(struct setup *s, const struct texts *own, const xmlN
 		goes = false;
 	} else if (goes && is_needed(own, n)) {
 		setup_refuse(
-		    s, "%s ties another resource to the file server; delete that constraint first",
+		    s, "%s ties another resource to the file service; delete that constraint first",
 		    attr_of(n, "id"));
 	}
 	texts_free(&named);
@@ -144,7 +144,7 @@ static void resources_plan(struct setup *s)
 	owned_list(s->cib, &s->owned, &own);
 	objects_find(s, &own);
 	all = texts_join(&s->undo.to_delete, " ");
-	texts_add(&s->plan, "Pacemaker: stop the file server, which disconnects all clients");
+	texts_add(&s->plan, "Pacemaker: stop the file service, which disconnects all clients");
 	if (s->refusals.n == 0)
 		stop_plan(s, &own);
 	texts_add(&s->plan, "Pacemaker: delete %s", all);

@@ -80,6 +80,8 @@ class Site(Directory):
         """The node leaves its firmware, at the earliest when corosync has missed it."""
         other = number(next(name for name in HOSTS if name != host))
         self.wait(f"corosync misses {host}", lambda: host not in self.sh(other, "corosync-quorumtool -l"), 30, 0.5)
+        # A fencing by hand may end before that. Pacemaker then fences the node again, while it is in its firmware.
+        self.wait_rest("the BMCs are left alone", lambda: (self.settle(other), self.bmcs.switched()), 120, 3)
         self.sandbox("start", host)
         # Until it has its own root, a command there would see the host's files
         own = base.folder(number(host)) + "/root/usr/bin/sandbox-systemctl"
