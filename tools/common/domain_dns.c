@@ -55,12 +55,11 @@ static char *list_join(const struct domain_dns_list *l, const char *between)
 {
 	char *text = NULL;
 	size_t len;
-	FILE *f = open_memstream(&text, &len);
+	FILE *f = text_stream_open(&text, &len);
 
-	for (size_t i = 0; f != NULL && i < l->n; i++)
+	for (size_t i = 0; i < l->n; i++)
 		fprintf(f, "%s%s", i > 0 ? between : "", l->of[i]);
-	if (f == NULL || fclose(f) != 0)
-		abort();
+	text_stream_close(f);
 	return text;
 }
 

@@ -65,13 +65,12 @@ static void running_read(struct errors *e, const char *running)
 
 char *nfs_judge_reload(struct nfs_conf *c, const char *running)
 {
-	struct errors *e = calloc(1, sizeof(*e));
+	struct errors *e = allocated(calloc(1, sizeof(*e)));
 	struct nfs_exports exports = nfs_exports_list(c);
 	char *comments = NULL;
 	size_t len;
 
-	if (e == NULL || (e->out = open_memstream(&comments, &len)) == NULL)
-		abort();
+	e->out = text_stream_open(&comments, &len);
 	if (running != NULL)
 		running_read(e, running);
 	nfs_judge_run(&(struct nfs_judge){ c, &exports, error_add, e });

@@ -120,9 +120,10 @@ static char *document_redact(struct redactor *r, enum redact_place place, const 
 	if (document == NULL)
 		return NULL;
 	value_redact(r, place, "", document);
-	out = open_memstream(&shown, &len);
-	if (out == NULL || !json_print(out, document, JSON_ON_LINES) || fclose(out) != 0)
+	out = text_stream_open(&shown, &len);
+	if (!json_print(out, document, JSON_ON_LINES))
 		abort();
+	text_stream_close(out);
 	return shown;
 }
 
