@@ -14,6 +14,7 @@
 
 /* The nodes test their shares and apply the rules of check in intervals, so health needs a moment */
 #include "tools/cotdb/health/health.h"
+#include "tools/cotdb/output/status_text.h"
 #include "tools/picture/picture.h"
 
 #define SETTLE_MS  30000U
@@ -175,14 +176,24 @@ static json *health_await(const struct setup *s)
 	}
 }
 
+static void problem_print(json *problem)
+{
+	const char *detail = field_text(problem, "detail", "");
+	char *nodes = status_text_list(field(problem, "nodes"), ", ");
+
+	print_line(stdout, "  * %s: %s%s%s%s%s", field_text(problem, "name", "?"),
+		   field_text(problem, "summary", ""), nodes[0] != '\0' ? ": " : "", nodes,
+		   detail[0] != '\0' ? ": " : "", detail);
+	free(nodes);
+}
+
 static void health_print(json *report)
 {
 	print_line(stdout, "cotdb health: %s; nodes serving: %s",
 		   field_text(report, "status", "no answer"),
 		   field_text(report, "nodes_serving", "?"));
 	FOR_EACH_IN (problem, field(report, "problems"))
-		print_line(stdout, "  * %s: %s", field_text(problem, "name", "?"),
-			   field_text(problem, "summary", ""));
+		problem_print(problem);
 	FOR_EACH_IN (node, field(report, "nodes"))
 		if (field_is(node, "readiness", "faulty"))
 			print_line(stdout, "  * %s", field_text(node, "why", "?"));
