@@ -18,7 +18,7 @@
 %global timers cotdb-backup.timer cotdb-balance.timer cotdb-metrics.timer
 
 Name:           cotdb
-Version:        0.7.0~dev
+Version:        0.7.0
 Release:        1%{?dist}
 Summary:        Samba's clustered database on corosync and Pacemaker
 License:        GPL-3.0-or-later
@@ -215,8 +215,8 @@ fi
 %{_libdir}/pkgconfig/libcotdb.pc
 
 %changelog
-* Mon Jan 04 2027 cotdb developers <cotdb@example.org> - 0.7.0~dev-1
-- In development; NEWS tells what is new.
+* Tue Jan 05 2027 cotdb developers <cotdb@example.org> - 0.7.0-1
+- Release 0.7.0; NEWS tells what is new.
 
 * Sun Jan 03 2027 cotdb developers <cotdb@example.org> - 0.6.0-1
 - Release 0.6.0; NEWS tells what is new.
