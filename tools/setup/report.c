@@ -14,7 +14,6 @@
 
 /* The nodes test their shares and apply the rules of check in intervals, so health needs a moment */
 #include "tools/cotdb/health/health.h"
-#include "tools/cotdb/output/status_text.h"
 #include "tools/picture/picture.h"
 
 #define SETTLE_MS  30000U
@@ -179,12 +178,17 @@ static json *health_await(const struct setup *s)
 static void problem_print(json *problem)
 {
 	const char *detail = field_text(problem, "detail", "");
-	char *nodes = status_text_list(field(problem, "nodes"), ", ");
+	struct texts nodes = { 0 };
+	char *text;
 
+	FOR_EACH_IN (node, field(problem, "nodes"))
+		texts_add(&nodes, "%s", json_object_get_string(node));
+	text = texts_join(&nodes, ", ");
 	print_line(stdout, "  * %s: %s%s%s%s%s", field_text(problem, "name", "?"),
-		   field_text(problem, "summary", ""), nodes[0] != '\0' ? ": " : "", nodes,
+		   field_text(problem, "summary", ""), nodes.n > 0 ? ": " : "", text,
 		   detail[0] != '\0' ? ": " : "", detail);
-	free(nodes);
+	free(text);
+	texts_free(&nodes);
 }
 
 static void health_print(json *report)
