@@ -31,6 +31,8 @@ def disk(directory):
 
 def typed(c, command):
     command = command.replace("editor ", "sed -i 's/192.0.2.1/10.77.0.20/' ")
+    # Its simulations get 10 s by default, which is too little while several sandboxes start on two processors
+    command = command.replace("cotdb check", "cotdb check --timeout 30s")
     print("#", command, flush=True)
     return c.sh(1, "cd /tmp; " + command, 300)
 

@@ -195,6 +195,7 @@ def check_cut_off(c):
     with Holder(c, FIRST, "projects/other") as lock:
         assert opened(c, FIRST, "projects/other").lock(kind=WAITING_LOCK) == nfs41.DENIED
         c.sh(1, "crm_resource --restart -r p_ip2_nfs", 120)
+        wait_served(c)      # crm_resource returns as soon as it sees the start in progress
         assert is_in_grace(c, 1, FIRST) and silent.reclaim() == nfs41.NO_GRACE
         assert opened(c, SECOND, "projects/other").lock() == nfs41.DENIED and lock.reclaims == []
 
