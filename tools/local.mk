@@ -3,6 +3,7 @@
 noinst_LIBRARIES += libtools.a
 libtools_a_SOURCES = \
 	tools/common/address_agent.c tools/common/address_agent.h \
+	tools/common/answer_text.c tools/common/answer_text.h \
 	tools/common/ask.c tools/common/ask.h \
 	tools/common/ask_nodes.c tools/common/ask_nodes.h \
 	tools/common/ask_records.c tools/common/ask_records.h \

@@ -50,19 +50,6 @@ static void list_clear(struct domain_dns_list *l)
 	*l = (struct domain_dns_list){ NULL, 0 };
 }
 
-/* The caller frees the result. */
-static char *list_join(const struct domain_dns_list *l, const char *between)
-{
-	char *text = NULL;
-	size_t len;
-	FILE *f = text_stream_open(&text, &len);
-
-	for (size_t i = 0; i < l->n; i++)
-		fprintf(f, "%s%s", i > 0 ? between : "", l->of[i]);
-	text_stream_close(f);
-	return text;
-}
-
 /* Adds the address as inet_ntop() spells it */
 static void address_add(struct domain_dns_list *l, const char *address)
 {
@@ -290,7 +277,7 @@ static char *command_text(const struct domain_dns *d)
 		free(words.of[i]);
 		words.of[i] = text;
 	}
-	text = list_join(&words, " ");
+	text = text_list_join(words.of, words.n, " ");
 	list_clear(&words);
 	return text;
 }
@@ -313,7 +300,8 @@ bool domain_dns_register(const struct domain_dns *d)
 
 static char *change_text(const struct domain_dns *d)
 {
-	char *missing = list_join(&d->missing, ", "), *stale = list_join(&d->stale, ", "), *text;
+	char *missing = text_list_join(d->missing.of, d->missing.n, ", "),
+	     *stale = text_list_join(d->stale.of, d->stale.n, ", "), *text;
 
 	if (d->stale.n == 0)
 		text = text_format("add %s to %s in DNS", missing, d->host);
@@ -351,7 +339,7 @@ static char *sentence_text(const struct domain_dns *d, bool was_tried)
 				   d->change, d->command);
 	if (d->state == DOMAIN_DNS_DIFFERS)
 		return text_format("To %s, run: %s", d->change, d->command);
-	foreign = list_join(&d->foreign, ", ");
+	foreign = text_list_join(d->foreign.of, d->foreign.n, ", ");
 	text = text_format("In DNS, %s has %s%s%s.%s", d->host,
 			   d->wanted.n > 0 ? "all service addresses" : "no service address",
 			   d->foreign.n == 0 ? ""

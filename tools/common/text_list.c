@@ -23,6 +23,18 @@ void text_list_free(char **list, size_t n)
 	free(list);
 }
 
+char *text_list_join(char *const *list, size_t n, const char *between)
+{
+	char *text = NULL;
+	size_t len_bytes;
+	FILE *out = text_stream_open(&text, &len_bytes);
+
+	for (size_t i = 0; i < n; i++)
+		fprintf(out, "%s%s", i > 0 ? between : "", list[i]);
+	text_stream_close(out);
+	return text;
+}
+
 char *text_copy(const char *text)
 {
 	return allocated(strdup(text));

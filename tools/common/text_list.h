@@ -22,6 +22,7 @@ void text_list_add(char ***list, size_t *n, const char *format, ...)
 void text_list_free(char **list, size_t n);
 
 /* The caller frees the result. */
+char *text_list_join(char *const *list, size_t n, const char *between);
 char *text_copy(const char *text);
 char *text_format(const char *format, ...) __attribute__((format(printf, 1, 2)));
 char *text_vformat(const char *format, va_list args) __attribute__((format(printf, 1, 0)));

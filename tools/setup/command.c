@@ -170,14 +170,7 @@ void kept_add_once(struct setup *s, const char *text)
 
 char *texts_join(const struct texts *list, const char *between)
 {
-	char *text = NULL;
-	size_t size;
-	FILE *out = text_stream_open(&text, &size);
-
-	for (size_t i = 0; i < list->n; i++)
-		fprintf(out, "%s%s", i > 0 ? between : "", list->text[i]);
-	text_stream_close(out);
-	return text;
+	return text_list_join(list->text, list->n, between);
 }
 
 void texts_free(struct texts *list)

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 #include "lib/monotonic.h"
+#include "tools/common/answer_text.h"
 #include "tools/common/clean.h"
 #include "tools/common/json_print.h"
 #include "tools/common/progress.h"
@@ -177,18 +178,11 @@ static json *health_await(const struct setup *s)
 
 static void problem_print(json *problem)
 {
-	const char *detail = field_text(problem, "detail", "");
-	struct texts nodes = { 0 };
-	char *text;
+	char *where = answer_text_where(problem);
 
-	FOR_EACH_IN (node, field(problem, "nodes"))
-		texts_add(&nodes, "%s", json_object_get_string(node));
-	text = texts_join(&nodes, ", ");
-	print_line(stdout, "  * %s: %s%s%s%s%s", field_text(problem, "name", "?"),
-		   field_text(problem, "summary", ""), nodes.n > 0 ? ": " : "", text,
-		   detail[0] != '\0' ? ": " : "", detail);
-	free(text);
-	texts_free(&nodes);
+	print_line(stdout, "  * %s: %s%s%s", field_text(problem, "name", "?"),
+		   field_text(problem, "summary", ""), where[0] != '\0' ? ": " : "", where);
+	free(where);
 }
 
 static void health_print(json *report)

@@ -18,10 +18,10 @@
 #include "lib/monotonic.h"
 #include "lib/protocol.h"
 #include "lib/status/field.h"
+#include "tools/common/answer_text.h"
 #include "tools/common/ask.h"
 #include "tools/common/clean.h"
 #include "tools/cotdb/health/floors_text.h"
-#include "tools/cotdb/output/status_text.h"
 #include "tools/cotdb/output/table.h"
 
 #define TIMEOUT_MS 60000U
@@ -169,7 +169,7 @@ static void databases_print(const struct tool *t, json *loss)
 	if (!is_forgetting(t))
 		table_add(&table, "VERSION HERE");
 	FOR_EACH_IN (database, field(loss, "databases")) {
-		char *nodes = status_text_list(field(database, "nodes"), ", ");
+		char *nodes = answer_text_list(field(database, "nodes"), ", ");
 
 		table_add(&table, field_text(database, "database", "?"));
 		table_add(&table, field_text(database, "version", "unknown"));

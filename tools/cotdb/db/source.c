@@ -8,6 +8,7 @@
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
+#include "tools/common/answer_text.h"
 #include "tools/common/ask.h"
 #include "backup_file.h"
 #include "restore_plan.h"
@@ -19,7 +20,6 @@
 #include "lib/json_add.h"
 #include "lib/shell_word.h"
 #include "tools/common/progress.h"
-#include "tools/cotdb/output/status_text.h"
 
 /* ---- arguments ---- */
 
@@ -291,7 +291,7 @@ bool db_is_awaited(struct json_object *status, const char *database)
 
 static int awaited_fail(struct tool *t, struct json_object *status, const char *database)
 {
-	char *nodes = status_text_list(field(db_awaited(status, database), "nodes"), " or ");
+	char *nodes = answer_text_list(field(db_awaited(status, database), "nodes"), " or ");
 	int code = tool_fail(
 	    t, TOOL_EXIT_FAILED,
 	    "%s is waiting for its newest version: start cotdb on %s; or, only if that is "

@@ -13,8 +13,8 @@
 #include <stdlib.h>
 #include <time.h>
 #include "lib/shell_word.h"
+#include "tools/common/answer_text.h"
 #include "tools/common/text_list.h"
-#include "tools/cotdb/output/status_text.h"
 
 #define WARNINGS_MAX 16U /* of one problem */
 
@@ -385,15 +385,13 @@ static const enum problem status_problems[] = {
 /* The caller frees the result. */
 static char *warning_of(json *problem)
 {
-	const char *detail = field_text(problem, "detail", ""),
-		   *command = field_text(problem, "command", "");
-	char *nodes = status_text_list(field(problem, "nodes"), ", ");
-	char *text =
-	    text_format("%s%s%s%s%s; %s%s%s", field_text(problem, "summary", ""),
-			nodes[0] != '\0' ? ": " : "", nodes, detail[0] != '\0' ? ": " : "", detail,
-			field_text(problem, "advice", ""), command[0] != '\0' ? ": " : "", command);
+	const char *command = field_text(problem, "command", "");
+	char *where = answer_text_where(problem);
+	char *text = text_format(
+	    "%s%s%s; %s%s%s", field_text(problem, "summary", ""), where[0] != '\0' ? ": " : "",
+	    where, field_text(problem, "advice", ""), command[0] != '\0' ? ": " : "", command);
 
-	free(nodes);
+	free(where);
 	return text;
 }
 

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <time.h>
 #include "daemon/common/space.h"
+#include "tools/common/answer_text.h"
 #include "tools/common/text_list.h"
 #include "floors_text.h"
-#include "tools/cotdb/output/status_text.h"
 
 static bool database_is_lost(json *database)
 {
@@ -25,7 +25,7 @@ static char *active_nodes_text(const struct judge *j)
 	FOR_EACH_NODE (n, j)
 		if (node_has_clients(n))
 			json_object_array_add(names, json_object_new_string(n->name));
-	text = status_text_list(names, ", ");
+	text = answer_text_list(names, ", ");
 	json_object_put(names);
 	return text;
 }
@@ -37,7 +37,7 @@ static void lost_judge(struct judge *j, const struct node *n, json *database)
 	const char *damage =
 	    field_text(field_find(j->own, "floors.missing", "database", name), "damage", "");
 	struct instance one = { .for_ms = field_number(database, "lost_ms", 0) };
-	char *holders = status_text_list(field(missing, "nodes"), ", "),
+	char *holders = answer_text_list(field(missing, "nodes"), ", "),
 	     *active = active_nodes_text(j), *what;
 
 	if (holders[0] != '\0') {
@@ -81,7 +81,7 @@ static struct instance loss_instance(bool has_holder)
 static void write_error_judge(struct judge *j, const struct node *n)
 {
 	const char *error = field_text(n->status, "floors.write_error", NULL);
-	char *names = status_text_list(field(n->status, "floors.unwitnessed"), ", ");
+	char *names = answer_text_list(field(n->status, "floors.unwitnessed"), ", ");
 
 	if (error != NULL)
 		problem_addf(
@@ -108,7 +108,7 @@ static void floors_judge(struct judge *j, const struct node *n)
 	if (!node_has_clients(n)) /* its table may be out of date */
 		return;
 	FOR_EACH_IN (loss, field(n->status, "floors.given_up")) {
-		char *holders = status_text_list(field(loss, "nodes"), ", ");
+		char *holders = answer_text_list(field(loss, "nodes"), ", ");
 
 		problem_addf(j, PROBLEM_LOSS_ACCEPTED, loss_instance(holders[0] != '\0'),
 			     "version %s of %s was given up, and is on %s",

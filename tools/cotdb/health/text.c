@@ -10,6 +10,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include "lib/smbd/claim.h"
+#include "tools/common/answer_text.h"
 #include "tools/common/clean.h"
 #include "tools/common/help.h"
 #include "tools/cotdb/output/status_text.h"
@@ -90,17 +91,15 @@ static void performance_print(json *report, FILE *out)
 
 static void problem_print(json *problem, FILE *out)
 {
-	const char *detail = field_text(problem, "detail", "");
 	const char *command = field_text(problem, "command", NULL);
-	char *nodes = status_text_list(field(problem, "nodes"), ", "), duration[32];
+	char *where = answer_text_where(problem), duration[32];
 
 	fputc('\n', out);
 	status_print(field_text(problem, "severity", "?"), out);
 	fprintf(out, " %s%s%s: %s\n", colour(out, COLOUR_BOLD), field_text(problem, "name", "?"),
 		colour(out, COLOUR_NONE), field_text(problem, "summary", ""));
-	if (nodes[0] != '\0' || detail[0] != '\0')
-		print_line(out, "    Where:    %s%s%s", nodes,
-			   nodes[0] != '\0' && detail[0] != '\0' ? ": " : "", detail);
+	if (where[0] != '\0')
+		print_line(out, "    Where:    %s", where);
 	if (field(problem, "users") != NULL)
 		print_line(out, "    Users:    %s", field_text(problem, "users", ""));
 	status_text_duration(field_number(problem, "for_ms", 0), duration, sizeof(duration));
@@ -112,7 +111,7 @@ static void problem_print(json *problem, FILE *out)
 		   command != NULL ? ":" : "");
 	if (command != NULL)
 		print_line(out, "                  %s", command);
-	free(nodes);
+	free(where);
 }
 
 static void heading_add(struct table *t, const char *const *titles, size_t n)
@@ -139,7 +138,7 @@ static void nodes_print(json *report, FILE *out)
 
 	heading_add(&t, titles, sizeof(titles) / sizeof(titles[0]));
 	FOR_EACH_IN (node, field(report, "nodes")) {
-		char *addresses = status_text_list(field(node, "addresses"), ", ");
+		char *addresses = answer_text_list(field(node, "addresses"), ", ");
 		const char *samba = field_text(node, "samba_version", "-");
 		bool is_bad = field_is(node, "state", "lost") ||
 			      field_is(node, "state", "blocked") ||

@@ -446,20 +446,6 @@ static struct shell_word node_operand(struct json_object *status, struct json_ob
 	return shell_word(field_text(node, "pnn", "?"));
 }
 
-char *status_text_list(struct json_object *list, const char *between)
-{
-	char *text = text_copy("");
-
-	FOR_EACH_IN (one, list) {
-		char *longer = text_format("%s%s%s", text, text[0] != '\0' ? between : "",
-					   json_object_get_string(one));
-
-		free(text);
-		text = longer;
-	}
-	return text;
-}
-
 void status_text_nodes(struct json_object *status, FILE *out, const char *indent)
 {
 	struct table t;

@@ -17,8 +17,6 @@ void status_text_waits(struct json_object *status, const char *node, FILE *out);
 void status_text_supervisor(struct json_object *answer, const char *why, FILE *out);
 /* What waits for a lost node, by the status's "doubt". The caller's to free; NULL: it has none. */
 char *status_text_doubt(struct json_object *status);
-/* The texts of a list, which may be missing, as one. The caller's to free. */
-char *status_text_list(struct json_object *list, const char *between);
 /* "340 ms", "12 s", "5 min 3 s", "3 h 4 min", "2 d 4 h" */
 void status_text_duration(uint64_t ms, char *text, size_t size);
 
