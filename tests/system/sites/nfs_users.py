@@ -64,15 +64,17 @@ class Holder(Repeater):
 
 
 class Rival(Repeater):
-    """Tries to get a lock until it has had it, and gives it back at once. answers: the status of each attempt"""
+    """Tries to get a lock until it has had it, and gives it back at once. answers: the status of each attempt.
+    It makes none while somebody else holds `turn`."""
 
     def __init__(self, c, address, path):
-        self.client, self.answers = opened(c, address, path), []
+        self.client, self.answers, self.turn = opened(c, address, path), [], threading.Lock()
         self.client.socket.settimeout(None)
 
     def step(self):
         assert self.client.do() == nfs41.OK
-        self.answers.append(self.client.lock())
+        with self.turn:
+            self.answers.append(self.client.lock())
         if self.answers[-1] == nfs41.OK:
             assert self.client.unlock() == nfs41.OK
             self.ended.wait()

@@ -56,8 +56,15 @@ def frozen(disk):
 
 def expect_refused(c, rival):
     before = len(rival.answers)
-    c.wait("the rival meets the lock", lambda: nfs41.DENIED in rival.answers[before:], 90, 1)
+    c.wait("the rival meets the lock", lambda: nfs41.DENIED in rival.answers[before:] or rival.has_had_it(), 90, 1)
     assert not rival.has_had_it()
+
+
+def crash(c, rival):
+    """Kills the first server. Until the second has heard of that, the lock is unprotected (doc/limits.md)."""
+    with rival.turn:
+        c.sh(1, CRASH)
+        c.wait("the other server begins its grace period", lambda: is_in_grace(c, 2, SECOND), 2, 0.1)
 
 
 def check_moves_while_frozen(c, disk, lock):
@@ -246,8 +253,8 @@ class Killer(Repeater):
 def test_server_that_keeps_crashing(disk, cluster):
     c = begin(cluster, disk)
     with Holder(c, FIRST, FILE) as lock, Rival(c, SECOND, FILE) as rival, Killer(c) as killer:
-        c.wait("the first crash", lambda: killer.crashes, 10, 0.1)
         first = time.monotonic()
+        crash(c, rival)
         c.wait("the rival gets the lock", rival.has_had_it, 400, 0.5)
         assert time.monotonic() - first < 360       # the bound in doc/limits.md
         assert lock.reclaims.count(nfs41.OK) > 3 and lock.reclaims[-1] == nfs41.NO_GRACE
@@ -259,7 +266,7 @@ def test_server_that_keeps_crashing(disk, cluster):
     with Holder(c, FIRST, FILE) as lock, Rival(c, SECOND, FILE) as rival:
         c.wait("it has got over it", lambda: not c.shared_file(f".cotdb/nfs-{FIRST}/expired").exists(), 130, 1)
         with lock.reclaiming():
-            c.sh(1, CRASH)
+            crash(c, rival)
         expect_refused(c, rival)
     assert c.fencings() == [] and holder(c, "p_ip1") == 1
 
@@ -284,7 +291,7 @@ def test_with_0_6(disk, cluster):
         for part in "lib/ocf/resource.d/cotdb", "libexec/cotdb":
             c.sh(2, f"mount --bind /clusterfs/new/{part} /usr/{part}")
         with lock.reclaiming():
-            c.sh(1, CRASH)
+            crash(c, rival)
         expect_refused(c, rival)
         assert state(c, 2, SECOND) == "serving" and c.fails(2, f"test -e {run_directory(SECOND)}/feed")
     with Holder(c, SECOND, "projects/other") as lock, lock.reclaiming():
