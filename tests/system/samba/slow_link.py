@@ -4,6 +4,7 @@ import contextlib
 import fcntl
 import json
 import os
+import re
 import subprocess
 from collections.abc import Iterator
 
@@ -31,6 +32,12 @@ class SlowLink:
         """How long a packet to the nodes waits now"""
         shaper, = json.loads(self.c.sandbox("client", "tc", "-s", "-j", "qdisc", "show", "dev", "br0"))
         return shaper["backlog"] / shaper["options"]["rate"]
+
+    def carried(self) -> tuple[int, int]:
+        """The bytes that the client's TCP has got across, up and down. Files grow only by whole requests of 8 MiB."""
+        sockets = subprocess.run(self.argv("ss", "-Htni"), capture_output=True, text=True, check=True).stdout
+        up, down = (sum(map(int, re.findall(rf" bytes_{way}:(\d+)", sockets))) for way in ("acked", "received"))
+        return up, down
 
     def argv(self, *argv: str) -> list[str]:
         return ["nsenter", f"--net=/proc/{os.getpid()}/fd/{self.network}", *argv]

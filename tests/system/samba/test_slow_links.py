@@ -10,6 +10,7 @@ from slow_link import SlowLink
 from test_admission import expect_throughout
 
 MB = 10**6
+IN_FLIGHT = 100_000     # more bytes than the distant clients' link and its queue hold
 DISTANT_PROOF_S = 10    # FORWARD_PROOF_MS and FORWARD_DISTANCE_MS, and the time until an event reports a failure
 
 
@@ -50,10 +51,12 @@ def test_distant_clients_that_lose_packets(cluster):
         with link.transfer("put", "up", size) as upload, link.transfer("get", "down", size) as download:
             for number in range(moves):
                 move(c, IPV4, (2, 3, 2, 1, 3)[number % 5])
+                before = link.carried()
                 expect_throughout(DISTANT_PROOF_S, lambda: upload.poll() is None and download.poll() is None)
                 assert resets(c, 1) == [], number
+                c.wait("both transfers go on",
+                       lambda: all(now - then > IN_FLIGHT for now, then in zip(link.carried(), before)), 20, 0.5)
             assert idle.works() and kept_on(c, 1, IPV4) == {"node1": 3}
-        assert c.shared_file("share/up").stat().st_size > 0 and os.path.getsize(link.local("down")) > 0
 
 
 @pytest.mark.long
