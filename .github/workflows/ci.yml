@@ -23,11 +23,16 @@ jobs:
       TESTS_LOGS: /tmp/logs
     steps:
       # Without git, the checkout would be an archive
-      - run: apt-get -q update && apt-get -q -y --no-install-recommends install ca-certificates git
+      - run: apt-get -q update && apt-get -q -y --no-install-recommends install bzip2 ca-certificates git
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the release tests build earlier releases from the full history
           persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+          micromamba-binary-path: /usr/local/bin/micromamba
+      - run: tools/install-gcc /usr/local
       - run: .ci/run
       - if: failure()
         uses: actions/upload-artifact@v4

@@ -10,6 +10,9 @@ What is done in one is gone when it ends, processes included, and any number can
 overlay (overlayfs) above a base system that is made once and kept in /var/cache/cotdb-tests, or $COTDB_ROOTS, and
 so are the packages. The directory may be deleted when nothing runs. The network, /dev and /sys are the machine's own.
 
+These releases have older compilers than cotdb needs. So a root that builds it also has the GCC of tools/install-gcc,
+in /usr/local.
+
 Nothing is changed from outside in the layers of a root that runs: Linux calls the result undefined
 (Documentation/filesystems/overlayfs.rst, "Changes to underlying filesystems"). So each has links to the packages.
 
@@ -19,6 +22,7 @@ would be back in the machine's own files. It has no init, so nothing that packag
 import contextlib
 import fcntl
 import glob
+import hashlib
 import os
 import shutil
 import subprocess
@@ -26,6 +30,7 @@ import tempfile
 
 HERE = os.path.dirname(os.path.realpath(__file__))
 INSTALL = os.path.normpath(HERE + "/../../tools/install-packages")
+INSTALL_GCC = os.path.normpath(HERE + "/../../tools/install-gcc")
 CACHE = os.path.abspath(os.environ.get("COTDB_ROOTS") or "/var/cache/cotdb-tests")
 RELEASES = ["bookworm", "trixie"]       # what cotdb is made for
 OLDEST = "bullseye"                     # has the oldest Pacemaker, corosync and autoconf that it is built with
@@ -74,6 +79,13 @@ NEWER_SAMBA = r"""
 sed -n "s/ $1 main$/ $2 main/p" /etc/apt/sources.list >/etc/apt/sources.list.d/backports.list
 apt-get -q --error-on=any update
 apt-get -q -y -t "$2" install $(dpkg-query -W -f '${source:Package} ${Package}\n' | sed -n 's/^samba //p')
+"""
+
+# $1: a release; then a command. Debian 12 has clang-22 only in its security archive.
+WITH_SECURITY = r"""
+sed -n "s|/* $1 main$|-security $1-security main|p" /etc/apt/sources.list >/etc/apt/sources.list.d/security.list
+shift
+exec "$@"
 """
 
 
@@ -168,6 +180,18 @@ def base(release):
     return place
 
 
+def compiler():
+    """The layer with GCC; makes it when it is missing, or its installer has changed."""
+    place = f"{CACHE}/gcc-{hashlib.sha256(read(INSTALL_GCC).encode()).hexdigest()[:8]}"
+    with locked("gcc"):
+        if not os.path.exists(place):
+            print(f"installing GCC in {place}", flush=True)
+            shutil.rmtree(place + ".new", ignore_errors=True)
+            outside([INSTALL_GCC, place + ".new/usr/local"], place + ".log", "the installation of GCC", umask=0o022)
+            os.rename(place + ".new", place)
+    return place
+
+
 def add_layer(release, below, path, argv):
     """Makes the layer `path` of what argv installs in a root that has the layers below."""
     place = os.path.dirname(path)
@@ -193,7 +217,8 @@ def with_packages(release, groups):
         paths = [f"{place}/{number}" for number in layers]
         if not layers or read(place + "/names") != names:
             paths.insert(0, f"{place}/{len(layers) + 1}")
-            add_layer(release, paths[1:], paths[0], ["/tmp/install-packages", *groups])
+            security = ["sh", "-ec", WITH_SECURITY, "sh", release] * ("lint" in groups)
+            add_layer(release, paths[1:], paths[0], [*security, "/tmp/install-packages", *groups])
             with open(place + "/names", "w") as f:
                 f.write(names)
     return paths
@@ -221,15 +246,16 @@ def sweep():
 class DebianRoot:
     """directory: what it has here: tmp/ is its /tmp, upper/ what differs from the base."""
 
-    def __init__(self, release, groups=(), binds=(), layers=()):
+    def __init__(self, release, groups=(), binds=(), layers=(), has_gcc=False):
         """binds: (directory here, its place inside) that it shares; layers: what lies above the base, the highest
-        first"""
+        first; has_gcc: also without the group "build", which brings it"""
         known = OLDEST, *RELEASES, BACKPORTS, UNSTABLE
         if release not in known:
             raise NoRoot(f"there is no Debian {release} for tests, but only {', '.join(known)}")
         if why := obstacle():
             raise NoRoot(why)
         self.release, self.groups, self.binds, self.layers = release, list(groups), binds, list(layers)
+        self.has_gcc = has_gcc or "build" in groups
         self.packages = f"{CACHE}/packages-{stable(release)}"
         self.holder = None
 
@@ -239,10 +265,11 @@ class DebianRoot:
             above = with_backports(self.release, self.groups or ["samba"])
         else:
             above = with_packages(self.release, self.groups) if self.groups else self.layers
-        layers = [*above, base(stable(self.release))]
+        layers = [*above, base(stable(self.release)), *([compiler()] if self.has_gcc else [])]
         if os.environ.get("TESTS_USED") and not self.layers:        # see inputs.py
             with open(os.environ["TESTS_USED"], "a") as notes:
                 notes.write(f"file {layers[0]}/var/lib/dpkg/status\nsource tools/install-packages\n")
+                notes.write("source tools/install-gcc\n" * self.has_gcc)
         with locked("runs"):        # nobody sweeps a directory that is not locked yet
             sweep()
             self.directory = tempfile.mkdtemp(prefix="run-", dir=CACHE)

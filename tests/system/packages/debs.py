@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """debs.py: cotdb's Debian packages, for the tests of the packages and for the virtual machines with systemd.
 
-A fresh Debian builds them from the files of the tarball, with what they declare to need, by the commands that
-doc/packages.md has. That includes `make check`. They are kept until one of the files changes that it may use.
+A fresh Debian with GCC 16 builds them from the files of the tarball, with what they declare to need, by the commands
+that doc/packages.md has. That includes `make check`. They are kept until one of the files changes that it may use.
 
 $COTDB_PACKAGES: a directory with packages that are to be tested instead.
 """
@@ -43,7 +43,7 @@ def sources() -> list[str]:
 
 
 def build(release: str, directory: str) -> None:
-    with DebianRoot(release) as root:
+    with DebianRoot(release, has_gcc=True) as root:
         place = root.directory + "/tmp"
         subprocess.run(["make", "-s", "-C", BUILD, "distdir", f"distdir={place}/cotdb"], check=True)
         sh(root, "apt-get update && cd /tmp/cotdb && apt-get build-dep -y .")
