@@ -10,6 +10,10 @@ AM_INIT_AUTOMAKE([1.16 foreign subdir-objects dist-xz -Wall -Wno-portability])
 AM_SILENT_RULES([yes])
 AC_PROG_CC
 AC_USE_SYSTEM_EXTENSIONS
+AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#if __GNUC__ < 16 && __clang_major__ < 22
+#error too old
+#endif]])], [], [AC_MSG_ERROR([$CC is too old: cotdb needs GCC 16 or clang 22, or later. Put one first in PATH, or name it
+with CC=; doc/packages.md says where to get one.])])
 dnl the defaults of automake and libtool have a "u", of which ar warns
 : "${ARFLAGS=cr}" "${AR_FLAGS=cr}"
 AC_SUBST([ARFLAGS])
@@ -113,14 +117,10 @@ AS_IF([test "x$have_cmocka" = xno], [AC_MSG_WARN([cmocka 1.1 or later is missing
       Debian: libcmocka-dev; RHEL, Fedora, SUSE: libcmocka-devel])])
 AM_CONDITIONAL([HAVE_CMOCKA], [test "x$have_cmocka" = xyes])
 
-COTDB_CFLAGS="-std=gnu11 -Wall -Wextra -Wconversion -Wshadow -Wvla -Wstrict-prototypes -Wmissing-prototypes -Wno-sign-conversion"
-dnl gcc 10 takes a compound literal in a designated initializer for a forgotten member
-saved_CFLAGS=$CFLAGS
-CFLAGS="$CFLAGS -Werror=missing-field-initializers"
-AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[struct in { int v; }; struct out { struct in a; int b; };]],
-	[[struct out o = { .a = (struct in){ 1 } }; return o.b;]])],
-	[], [COTDB_CFLAGS="$COTDB_CFLAGS -Wno-missing-field-initializers"])
-CFLAGS=$saved_CFLAGS
+COTDB_CFLAGS="-std=gnu23 -Wall -Wextra -Wconversion -Wshadow -Wvla -Wstrict-prototypes -Wmissing-prototypes -Wno-sign-conversion"
+dnl The code expects a union's initializer to zero all of it, as clang does. GCC promises that only with this option.
+AC_COMPILE_IFELSE([AC_LANG_PROGRAM([], [[return __clang__;]])], [],
+	[COTDB_CFLAGS="$COTDB_CFLAGS -fzero-init-padding-bits=unions"])
 AS_IF([test "x$enable_fatal_warnings" = xyes], [COTDB_CFLAGS="$COTDB_CFLAGS -Werror"])
 AS_IF([test "x$with_sanitizers" != xno],
 	[COTDB_CFLAGS="$COTDB_CFLAGS -fsanitize=$with_sanitizers -fno-omit-frame-pointer -fno-sanitize-recover=all"])

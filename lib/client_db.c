@@ -232,13 +232,13 @@ int cotdb_each(struct cotdb_db *db, int (*each)(void *arg, const struct cotdb_re
 }
 
 /* What users of the library see */
-_Static_assert(COTDB_MAX_KEY == CTDB_MAX_KEY, "the longest key");
-_Static_assert(COTDB_CALL_NULL == CTDB_CALL_NULL && COTDB_CALL_FETCH == CTDB_CALL_FETCH &&
-		   COTDB_CALL_FETCH_WITH_HEADER == CTDB_CALL_FETCH_WITH_HEADER,
-	       "what calls do");
-_Static_assert(COTDB_CALL_IMMEDIATE_MIGRATION == CTDB_CALL_IMMEDIATE_MIGRATION &&
-		   COTDB_CALL_WANT_READONLY == CTDB_CALL_WANT_READONLY,
-	       "flags of calls");
+static_assert(COTDB_MAX_KEY == CTDB_MAX_KEY, "the longest key");
+static_assert(COTDB_CALL_NULL == CTDB_CALL_NULL && COTDB_CALL_FETCH == CTDB_CALL_FETCH &&
+		  COTDB_CALL_FETCH_WITH_HEADER == CTDB_CALL_FETCH_WITH_HEADER,
+	      "what calls do");
+static_assert(COTDB_CALL_IMMEDIATE_MIGRATION == CTDB_CALL_IMMEDIATE_MIGRATION &&
+		  COTDB_CALL_WANT_READONLY == CTDB_CALL_WANT_READONLY,
+	      "flags of calls");
 
 static bool key_is_valid(struct cotdb_key key)
 {

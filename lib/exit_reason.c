@@ -2,7 +2,6 @@
 /* exit_reason.c: see exit_reason.h */
 #include "exit_reason.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

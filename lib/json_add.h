@@ -4,7 +4,6 @@
 #define COTDB_JSON_ADD_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 typedef struct json_object json;

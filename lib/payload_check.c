@@ -167,8 +167,6 @@ static void walk_db_statistics(struct cursor *c)
 		(void)cursor_skip(c, s.hot_keys[i].key_len);
 }
 
-/* gcc 10 takes each designator below for a whole row */
-#pragma GCC diagnostic ignored "-Wmissing-field-initializers"
 static const struct {
 	const char *name;
 	uint32_t min_bytes, max_bytes;

@@ -4,7 +4,6 @@
 #define COTDB_PROC_H
 
 #include <dirent.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

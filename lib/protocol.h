@@ -9,7 +9,6 @@
 #ifndef COTDB_PROTOCOL_H
 #define COTDB_PROTOCOL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define CTDB_SOCKET_DEFAULT "/run/ctdb/ctdbd.socket"

@@ -3,8 +3,6 @@
 #ifndef COTDB_RUN_FILE_H
 #define COTDB_RUN_FILE_H
 
-#include <stdbool.h>
-
 #define RUN_FILE_LOOK_MS 1000U /* between two calls */
 
 /* If path no longer leads to the file of *fd, makes a copy there, which replaces *fd. The directory has to exist.

@@ -3,7 +3,6 @@
 #ifndef COTDB_SAMBA_RECORD_H
 #define COTDB_SAMBA_RECORD_H
 
-#include <stdbool.h>
 #include "lib/cursor.h"
 
 #define SAMBA_FILE_ID_BYTES 24U

@@ -2,7 +2,6 @@
 /* shell_word.c: see shell_word.h */
 #include "shell_word.h"
 
-#include <stdbool.h>
 #include <stdio.h>
 #include "utf8.h"
 

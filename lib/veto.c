@@ -13,7 +13,7 @@ static const struct veto_row rows[VETO_COUNT] = {
 #include "veto.def"
 #undef VETO
 };
-_Static_assert(VETO_COUNT <= 15, "a set of vetoes has 16 bits, and the last is taken");
+static_assert(VETO_COUNT <= 15, "a set of vetoes has 16 bits, and the last is taken");
 
 const struct veto_row *veto_find(uint16_t vetoes, bool is_in_ring)
 {

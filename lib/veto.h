@@ -3,7 +3,6 @@
 #ifndef COTDB_VETO_H
 #define COTDB_VETO_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

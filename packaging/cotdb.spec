@@ -25,6 +25,7 @@ License:        GPL-3.0-or-later
 URL:            https://example.org/cotdb
 Source0:        %{name}-%{version}.tar.xz
 
+# configure requires GCC 16, which need not be the one in this package
 BuildRequires:  gcc
 BuildRequires:  make
 BuildRequires:  pkgconfig

@@ -13,7 +13,6 @@
 #define COTDB_AGENT_KEEPER_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <sys/types.h>
 #include <sys/un.h>

@@ -17,7 +17,6 @@
 #ifndef COTDB_NFS_H
 #define COTDB_NFS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <arpa/inet.h>

@@ -11,7 +11,6 @@
 #ifndef COTDB_CIB_H
 #define COTDB_CIB_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include "daemon/common/ipc.h"

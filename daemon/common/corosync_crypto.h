@@ -3,7 +3,6 @@
 #ifndef COTDB_COROSYNC_CRYPTO_H
 #define COTDB_COROSYNC_CRYPTO_H
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>

@@ -8,7 +8,6 @@
 #ifndef COTDB_CPG_MEMBERS_H
 #define COTDB_CPG_MEMBERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <corosync/cpg.h>

@@ -12,9 +12,9 @@
 
 #include "lib/reason.h"
 
-_Noreturn void fatal(enum reason why, const char *format, ...)
+[[noreturn]] void fatal(enum reason why, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
-_Noreturn void bug(const char *format, ...) __attribute__((format(printf, 1, 2)));
+[[noreturn]] void bug(const char *format, ...) __attribute__((format(printf, 1, 2)));
 
 /* on_fatal is called once before exit, on_bug once before abort; NULL: the text goes to standard
  * error. They must not come back here. */

@@ -10,7 +10,6 @@
 #ifndef COTDB_JOB_H
 #define COTDB_JOB_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 #include "list.h"

@@ -40,7 +40,7 @@ const struct event_row event_rows[EVENT_KINDS] = {
 #undef EVENT
 };
 
-#define EVENT(id, name, ...) _Static_assert(sizeof(name) <= NAME_SIZE, "a slot has no room for it");
+#define EVENT(id, name, ...) static_assert(sizeof(name) <= NAME_SIZE, "a slot has no room for it");
 #include "lib/event.def"
 #undef EVENT
 

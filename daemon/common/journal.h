@@ -3,7 +3,6 @@
 #ifndef COTDB_JOURNAL_H
 #define COTDB_JOURNAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -18,7 +18,7 @@
 #define TAILQ_EACH(x, head, link) LIST_EACH_(x, TAILQ_FIRST(head), TAILQ_NEXT(x, link))
 
 #define LIST_EACH_(x, first, next)                                                                 \
-	for (__typeof__(*(first)) *x = (first), *x##_next = NULL;                                  \
-	     x != NULL && (x##_next = (next), 1); x = x##_next)
+	for (typeof(*(first)) *x = (first), *x##_next = NULL; x != NULL && (x##_next = (next), 1); \
+	     x = x##_next)
 
 #endif

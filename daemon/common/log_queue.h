@@ -7,7 +7,6 @@
 #ifndef COTDB_LOG_QUEUE_H
 #define COTDB_LOG_QUEUE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include "ipc.h"
 #include "options.h"

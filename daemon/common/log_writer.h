@@ -29,7 +29,7 @@ struct log_shared {
 /* A clock that is the same in all processes, unlike monotonic_ms() */
 uint32_t log_writer_now_s(void);
 /* In a new child: sends the errno of opening the log as an int, and then writes what fd delivers, until its end */
-_Noreturn void log_writer_run(int fd, struct log_shared *shared, const struct options *o);
+[[noreturn]] void log_writer_run(int fd, struct log_shared *shared, const struct options *o);
 /* Writes a line of cotdb-log itself. False: this is another process. */
 bool log_writer_own(const struct log_line *line);
 

@@ -71,9 +71,9 @@ static struct entry *entry_get(const struct loop *l, int fd)
 }
 
 /* The bits of poll() and of epoll are the same (epoll(7), asm-generic/poll.h) */
-_Static_assert(POLLIN == EPOLLIN && POLLOUT == EPOLLOUT && POLLHUP == EPOLLHUP &&
-		   POLLERR == EPOLLERR,
-	       "events");
+static_assert(POLLIN == EPOLLIN && POLLOUT == EPOLLOUT && POLLHUP == EPOLLHUP &&
+		  POLLERR == EPOLLERR,
+	      "events");
 
 static int entry_control(const struct loop *l, int op, int fd, int events)
 {

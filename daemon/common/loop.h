@@ -7,7 +7,6 @@
 #define COTDB_LOOP_H
 
 #include <poll.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 struct loop;

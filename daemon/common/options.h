@@ -3,7 +3,6 @@
 #ifndef COTDB_OPTIONS_H
 #define COTDB_OPTIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

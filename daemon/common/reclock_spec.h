@@ -3,8 +3,6 @@
 #ifndef COTDB_RECLOCK_SPEC_H
 #define COTDB_RECLOCK_SPEC_H
 
-#include <stdbool.h>
-
 /* DLM_LOCKSPACE_LEN and DLM_RESNAME_MAXLEN of libdlm, and GROUP_NAME_MAX of Linux's OCFS2, less a NUL */
 #define RECLOCK_NAME_MAX 63
 /* The directory for the lock's file that cotdb creates by itself, at the top of a mounted filesystem */

@@ -8,7 +8,6 @@
 #ifndef COTDB_SAVED_FILE_H
 #define COTDB_SAVED_FILE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

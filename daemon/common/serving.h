@@ -9,7 +9,6 @@
 #ifndef COTDB_SERVING_H
 #define COTDB_SERVING_H
 
-#include <stdbool.h>
 #include "lib/cursor.h"
 
 /* What Pacemaker has noted of smbd on this node. NONE: it never runs here. */

@@ -3,7 +3,6 @@
 #ifndef COTDB_SOCKET_PATH_H
 #define COTDB_SOCKET_PATH_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #define SOCKET_DISPLACED ".displaced"

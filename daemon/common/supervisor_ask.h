@@ -4,7 +4,6 @@
 #ifndef COTDB_SUPERVISOR_ASK_H
 #define COTDB_SUPERVISOR_ASK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

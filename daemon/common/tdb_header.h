@@ -7,7 +7,6 @@
 #define COTDB_TDB_HEADER_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 #include "lib/slice.h"

@@ -3,7 +3,6 @@
 #ifndef COTDB_TUNABLE_TABLE_H
 #define COTDB_TUNABLE_TABLE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include "lib/slice.h"
 

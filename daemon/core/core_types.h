@@ -3,7 +3,6 @@
 #ifndef COTDB_CORE_TYPES_H
 #define COTDB_CORE_TYPES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include "lib/cursor.h"
 #include "lib/histogram.h"

@@ -6,7 +6,6 @@
 #ifndef COTDB_CORE_PARTS_H
 #define COTDB_CORE_PARTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include "pnn.h"

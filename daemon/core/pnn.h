@@ -7,7 +7,6 @@
 #ifndef COTDB_CORE_PNN_H
 #define COTDB_CORE_PNN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

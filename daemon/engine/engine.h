@@ -3,7 +3,6 @@
 #ifndef COTDB_ENGINE_H
 #define COTDB_ENGINE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include "daemon/core/core.h"

@@ -3,7 +3,6 @@
 #ifndef COTDB_REALTIME_H
 #define COTDB_REALTIME_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 enum { REALTIME_UPDATE_MS = 1000 };

@@ -10,7 +10,6 @@
 #ifndef COTDB_INPLACE_H
 #define COTDB_INPLACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include "lib/slice.h"
 

@@ -6,7 +6,6 @@
 #ifndef COTDB_REPAIR_H
 #define COTDB_REPAIR_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 #include <tdb.h>
 

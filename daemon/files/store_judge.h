@@ -2,7 +2,6 @@
 #ifndef COTDB_STORE_JUDGE_H
 #define COTDB_STORE_JUDGE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include "lib/slice.h"

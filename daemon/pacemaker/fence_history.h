@@ -26,7 +26,6 @@
 #ifndef COTDB_FENCE_HISTORY_H
 #define COTDB_FENCE_HISTORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include "daemon/common/ipc.h"

@@ -7,7 +7,6 @@
 #ifndef COTDB_NODE_NAMES_H
 #define COTDB_NODE_NAMES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include "daemon/cib/cib.h"
 

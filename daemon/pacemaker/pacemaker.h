@@ -10,7 +10,6 @@
 #ifndef COTDB_PACEMAKER_H
 #define COTDB_PACEMAKER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <glib.h>
 #include "daemon/cib/cib.h"

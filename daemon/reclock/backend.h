@@ -8,7 +8,6 @@
 #ifndef COTDB_RECLOCK_BACKEND_H
 #define COTDB_RECLOCK_BACKEND_H
 
-#include <stdbool.h>
 #include "daemon/common/options.h"
 #include "daemon/common/reclock_spec.h"
 #include "daemon/core/core.h"

@@ -3,7 +3,6 @@
 #ifndef COTDB_MACHINE_KEYS_H
 #define COTDB_MACHINE_KEYS_H
 
-#include <stdbool.h>
 #include "lib/slice.h"
 
 /* The record's key in secrets.tdb; the workgroup follows, in capitals */

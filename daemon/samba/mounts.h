@@ -4,7 +4,6 @@
 #define COTDB_MOUNTS_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -3,7 +3,6 @@
 #ifndef COTDB_SMB_CONF_H
 #define COTDB_SMB_CONF_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define SMB_CONF_PATH "/etc/samba/smb.conf"

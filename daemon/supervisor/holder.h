@@ -3,7 +3,6 @@
 #ifndef COTDB_HOLDER_H
 #define COTDB_HOLDER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -16,7 +16,7 @@
 #define KILLS_MAX 3 /* then it is over, as if the disk did not take it */
 
 /* The process: all that it holds is its end of the pipe. Its exit code is an errno, or 0. */
-static _Noreturn void writer_main(int fd, const char *dir)
+[[noreturn]] static void writer_main(int fd, const char *dir)
 {
 	static struct persist p;
 	ssize_t n;
@@ -65,7 +65,7 @@ static int writer_hand_over(struct persist_writer *w, const struct persist *p)
 {
 	ssize_t n = write(w->fd, p, sizeof(*p));
 
-	_Static_assert(sizeof(*p) <= 65536, "a pipe holds it");
+	static_assert(sizeof(*p) <= 65536, "a pipe holds it");
 	close(w->fd);
 	w->fd = -1;
 	return n == (ssize_t)sizeof(*p) ? 0 : -EPIPE;

@@ -9,7 +9,6 @@
 #ifndef COTDB_RETIRE_H
 #define COTDB_RETIRE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

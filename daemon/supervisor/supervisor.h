@@ -19,7 +19,6 @@
 #ifndef COTDB_SUPERVISOR_H
 #define COTDB_SUPERVISOR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 #include <corosync/cfg.h>

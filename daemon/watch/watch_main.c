@@ -55,9 +55,8 @@ static void addresses_in_use_write(struct writer *packet)
 {
 	static struct listen_use use;
 
-	_Static_assert(sizeof(use.at[0]) == ctdb_address_SIZE, "it is sent as it is");
-	_Static_assert(SERVING_TESTS_BYTES + sizeof(use.at) <= PIECE_BYTES,
-		       "one packet holds both");
+	static_assert(sizeof(use.at[0]) == ctdb_address_SIZE, "it is sent as it is");
+	static_assert(SERVING_TESTS_BYTES + sizeof(use.at) <= PIECE_BYTES, "one packet holds both");
 	(void)listen_in_use(NULL, &use);
 	writer_bytes(packet, use.at, use.n * sizeof(use.at[0]));
 }

@@ -6,7 +6,6 @@
 #ifndef COTDB_WORKER_CACHE_H
 #define COTDB_WORKER_CACHE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 #include <tdb.h>

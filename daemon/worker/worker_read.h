@@ -3,7 +3,6 @@
 #ifndef COTDB_WORKER_READ_H
 #define COTDB_WORKER_READ_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 #include <tdb.h>

@@ -23,7 +23,7 @@
 #define SEND_ABOVE_BYTES     (PACKET_ROOM / 2)
 
 /* Any key that somebody can ask for can be told of */
-_Static_assert(ENTRY_BYTES(CORE_MAX_KEY) <= PACKET_ROOM, "the longest key fits a packet");
+static_assert(ENTRY_BYTES(CORE_MAX_KEY) <= PACKET_ROOM, "the longest key fits a packet");
 
 struct sweep {
 	int fd;

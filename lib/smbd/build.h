@@ -3,7 +3,6 @@
 #ifndef COTDB_SMBD_BUILD_H
 #define COTDB_SMBD_BUILD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* In run_dir while smbd runs. Its two lines are the members of struct smbd_build; before release 0.5, only the first. */

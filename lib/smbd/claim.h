@@ -3,7 +3,6 @@
 #ifndef COTDB_AGENT_SMBD_CLAIM_H
 #define COTDB_AGENT_SMBD_CLAIM_H
 
-#include <stdbool.h>
 #include "lib/cursor.h"
 
 #define SMBD_CLAIM_KEY "samba_version_string" /* with its NUL */

@@ -3,7 +3,6 @@
 #ifndef COTDB_SMBD_CRASH_H
 #define COTDB_SMBD_CRASH_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 /* Of a message: u32 pid, u32 status as of wait(), u32 pid of smbd's main process. Older engines drop it. */

@@ -4,7 +4,6 @@
 #define COTDB_SMBD_KEEPER_FILE_H
 
 #include <limits.h>
-#include <stdbool.h>
 #include <sys/types.h>
 #include "process.h"
 

@@ -8,7 +8,6 @@
 #define COTDB_AGENT_LISTEN_H
 
 #include <netinet/in.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/socket.h>

@@ -3,7 +3,6 @@
 #ifndef COTDB_SMB_PROBE_H
 #define COTDB_SMB_PROBE_H
 
-#include <stdbool.h>
 #include <sys/socket.h>
 #include "lib/slice.h"
 

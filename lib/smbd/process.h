@@ -3,7 +3,6 @@
 #ifndef COTDB_AGENT_PROCESS_H
 #define COTDB_AGENT_PROCESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -3,7 +3,6 @@
 #ifndef COTDB_TREE_CONNECT_H
 #define COTDB_TREE_CONNECT_H
 
-#include <stdbool.h>
 #include "probe.h"
 
 enum smb_step { SMB_STEP_NONE, SMB_STEP_NEGOTIATE, SMB_STEP_SESSION, SMB_STEP_TREE };

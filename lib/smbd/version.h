@@ -9,7 +9,6 @@
 #ifndef COTDB_AGENT_SMBD_VERSION_H
 #define COTDB_AGENT_SMBD_VERSION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define SMBD_VERSION_WAIT_S 60

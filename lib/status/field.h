@@ -6,7 +6,6 @@
 #ifndef COTDB_FIELD_H
 #define COTDB_FIELD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <json-c/json.h>

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""machine.py: what it takes to build and run programs for another processor here: Debian's cross compiler, a sysroot
-with Debian's libraries, and qemu-user.
+"""machine.py: what it takes to build and run programs for another processor here: clang with Debian's cross linker, a
+sysroot with Debian's libraries, and qemu-user. Debian's cross GCC is too old.
 
 The sysroot and qemu are only unpacked, in the tests' cache. So this machine's dpkg gets no foreign architecture, and
 its kernel no handler for foreign programs."""
@@ -81,13 +81,14 @@ class Machine:
         packages("build", self.name)
         build = subprocess.run([INSTALL, "--list", "build"], stdout=-1, text=True, check=True).stdout.split()
         self.triplet = self.cpu + "-linux-gnu"
-        libraries = ["libc6-dev", "libc-bin", *(name for name in build if name.endswith("-dev"))]
+        # clang links with GCC's start files. Debian 12 and 13 both have this version.
+        libraries = ["libc6-dev", "libc-bin", "libgcc-12-dev", *(name for name in build if name.endswith("-dev"))]
         self.sysroot = unpacked("sysroot-" + self.name, debian_root.host_release(), self.name, libraries, sysroot_tidy)
         self.qemu = unpacked("qemu", QEMU_RELEASE, None, ["qemu-user"], qemu_tidy) + "/usr/bin/qemu-" + self.cpu
 
     def configure_options(self):
         libraries = f"{self.sysroot}/usr/lib/{self.triplet}"
-        return [f"--host={self.triplet}", f"CC={self.triplet}-gcc --sysroot={self.sysroot}",
+        return [f"--host={self.triplet}", f"CC=clang-22 --target={self.triplet} --sysroot={self.sysroot}",
                 f"PKG_CONFIG_LIBDIR={libraries}/pkgconfig:{self.sysroot}/usr/share/pkgconfig",
                 f"PKG_CONFIG=env PKG_CONFIG_SYSROOT_DIR={self.sysroot} pkg-config"]
 

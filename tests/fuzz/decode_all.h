@@ -6,7 +6,6 @@
 #ifndef COTDB_TESTS_DECODE_ALL_H
 #define COTDB_TESTS_DECODE_ALL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include "lib/payload.h"

@@ -309,13 +309,13 @@ static void step_play(struct core *c, enum step step, uint8_t *p, size_t len)
 	switch (step) {
 	case STEP_CONTROL_HERE:
 		control_repair(c, p, len);
-		/* fall through */
+		[[fallthrough]];
 	case STEP_CONTROL:
 		core_multicast(c, pnn_of(1), 9, bytes);
 		break;
 	case STEP_PACKET_NEXT:
 		packet_repair(c, p, len);
-		/* fall through */
+		[[fallthrough]];
 	case STEP_PACKET:
 		(void)core_peer_input(c, pnn_of(1), bytes);
 		break;
@@ -490,7 +490,7 @@ static void tell_wish(struct core *c, enum wish wish, enum mcast_type vote)
 	tell(STEP_CLIENT, &what, 1);
 	tell(STEP_OWN, NULL, 0);
 	tell(STEP_STORE, NULL, 0);
-	for (; p.type <= PACKET_APPLIED; p.type += PACKET_APPLIED - PACKET_PREPARED) {
+	for (int i = 0; i < 2; i++, p.type = PACKET_APPLIED) {
 		packet_prepare(c, c->node[1], &p, &w);
 		tell(STEP_PACKET_NEXT, w.p, w.len);
 		tell(STEP_OWN, NULL, 0);

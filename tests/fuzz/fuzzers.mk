@@ -2,8 +2,8 @@
 # How tests/fuzz/run builds fuzz_NAME from each tests/fuzz/fuzz_NAME.c, in a directory of its own. top is the source,
 # and level that of optimisation.
 vpath %.c $(top)
-CC = clang
-CFLAGS = -std=gnu11 -gline-tables-only -O$(level) -fsanitize=address,undefined -fno-sanitize-recover=all
+CC = clang-22
+CFLAGS = -std=gnu23 -gline-tables-only -O$(level) -fsanitize=address,undefined -fno-sanitize-recover=all
 CPPFLAGS := -D_GNU_SOURCE -DCONN_BUCKETS=64 -I. -I$(top) -I$(top)/lib $(shell pkg-config --cflags libxml-2.0 json-c)
 LDLIBS = -lqb -lsodium -ljson-c -ltdb -lxml2 -lbz2 -lzstd -lcmocka
 

@@ -20,7 +20,7 @@ WRONG = ["nullPointerRedundantCheck", "ctunullpointer", "ctuuninitvar", "legacyU
 # Names and abbreviations that codespell takes for other words
 NAMES = "2st,ans,fro,iif,lates,nd,whats"
 # Those of Debian 12. Others find and format otherwise.
-VERSIONS = {"clang-tidy": "14", "clang-format": "14", "cppcheck": "2.10", "flake8": "5.0", "mypy": "1.0",
+VERSIONS = {"clang-tidy": "22", "clang-format": "14", "cppcheck": "2.10", "flake8": "5.0", "mypy": "1.0",
             "shellcheck": "0.9", "codespell": "2.2"}
 
 
@@ -35,9 +35,9 @@ class Tool:
         """Why it cannot be used here, or None."""
         if self.name not in VERSIONS:
             return None
-        if not shutil.which(self.name):
-            return f"{self.name} is not installed"
-        said = subprocess.run([self.name, "--version"], stdout=subprocess.PIPE, text=True).stdout
+        if not shutil.which(self.before[0]):
+            return f"{self.before[0]} is not installed"
+        said = subprocess.run([self.before[0], "--version"], stdout=subprocess.PIPE, text=True).stdout
         version = next(iter(re.findall(r"\d+(?:\.\d+)+", said)), "unknown")
         if f"{version}.".startswith(VERSIONS[self.name] + "."):
             return None
@@ -87,7 +87,7 @@ def is_typed(path):
 def all_tools(scratch):
     """Those that take longest first."""
     return [
-        Tool("clang-tidy", lambda path, kind: kind == "c", ["clang-tidy", "--quiet", "--config-file=.clang-tidy"],
+        Tool("clang-tidy", lambda path, kind: kind == "c", ["clang-tidy-22", "--quiet", "--config-file=.clang-tidy"],
              ["--", *compiler_flags(scratch)], parts=12),
         Tool("cppcheck", lambda path, kind: kind == "c",
              ["cppcheck", "--quiet", "--std=c11", "--enable=warning", "--inline-suppr", "--template=gcc",

@@ -5,7 +5,6 @@
 #ifndef COTDB_SIM_LIMITS_H
 #define COTDB_SIM_LIMITS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

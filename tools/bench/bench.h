@@ -3,7 +3,6 @@
 #ifndef COTDB_BENCH_H
 #define COTDB_BENCH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include "lib/cotdb.h"

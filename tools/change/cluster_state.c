@@ -7,7 +7,7 @@
 #include "lib/monotonic.h"
 #include "tools/common/ask.h"
 
-_Static_assert(WHY_SIZE >= SCHEDULER_ERROR_SIZE, "the scheduler's error is passed on");
+static_assert(WHY_SIZE >= SCHEDULER_ERROR_SIZE, "the scheduler's error is passed on");
 
 /* ---- the scheduler ---- */
 

@@ -6,7 +6,6 @@
 #ifndef COTDB_CHECK_H
 #define COTDB_CHECK_H
 
-#include <stdbool.h>
 #include "findings.h"
 #include "sbd_conf.h"
 #include "tools/common/tool.h"

@@ -10,7 +10,6 @@
  */
 #include "env_file.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include "lib/utf8.h"

@@ -3,7 +3,6 @@
 #ifndef COTDB_CHECK_NFT_CONF_H
 #define COTDB_CHECK_NFT_CONF_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* A file that has some of the tables */

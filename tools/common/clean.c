@@ -3,7 +3,6 @@
 #include "clean.h"
 
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include "lib/utf8.h"

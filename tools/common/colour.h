@@ -3,7 +3,6 @@
 #ifndef COTDB_COLOUR_H
 #define COTDB_COLOUR_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 enum colour { COLOUR_NONE, COLOUR_BOLD, COLOUR_GOOD, COLOUR_WARNING, COLOUR_BAD };

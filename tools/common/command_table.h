@@ -7,7 +7,7 @@
 
 /* In a command's set of options: words that begin with '-' are operands, too */
 #define AS_TYPED (UINT64_C(1) << TOOL_OPTIONS)
-_Static_assert(TOOL_OPTIONS < 64, "a set of options is 64 bits");
+static_assert(TOOL_OPTIONS < 64, "a set of options is 64 bits");
 
 struct tool_option_row {
 	const char *name, *metavar, *help;

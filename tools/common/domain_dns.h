@@ -14,7 +14,6 @@
 #ifndef COTDB_DOMAIN_DNS_H
 #define COTDB_DOMAIN_DNS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define DOMAIN_DNS_MS 20000U

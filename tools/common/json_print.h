@@ -4,7 +4,6 @@
 #define COTDB_JSON_PRINT_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stdio.h>
 
 #define JSON_ON_A_LINE (JSON_C_TO_STRING_SPACED | JSON_C_TO_STRING_NOSLASHESCAPE)

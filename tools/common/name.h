@@ -3,7 +3,6 @@
 #ifndef COTDB_NAME_H
 #define COTDB_NAME_H
 
-#include <stdbool.h>
 #include "lib/slice.h"
 
 bool name_equal(const char *a, const char *b);

@@ -3,7 +3,6 @@
 #ifndef COTDB_PROGRESS_H
 #define COTDB_PROGRESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct tool;

@@ -3,8 +3,6 @@
 #ifndef COTDB_QUOTE_H
 #define COTDB_QUOTE_H
 
-#include <stdbool.h>
-
 /* Quotes the word or NAME=VALUE for a shell, and for crmsh, which splits lines as a shell does; the caller's to
  * free() */
 char *migrate_quote(const char *text);

@@ -2,7 +2,6 @@
 /* saved_text.c: see saved_text.h */
 #include "saved_text.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 #define MARK "\xEF\xBB\xBF" /* UTF-8's byte order mark */

@@ -3,7 +3,6 @@
 #ifndef COTDB_TAR_H
 #define COTDB_TAR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <time.h>
@@ -16,7 +15,7 @@ struct tar_header {
 	char link[100], magic[6], version[2], user[32], group[32], major[8], minor[8];
 	char prefix[155], unused[12];
 };
-_Static_assert(sizeof(struct tar_header) == TAR_BLOCK_BYTES, "a header is one block");
+static_assert(sizeof(struct tar_header) == TAR_BLOCK_BYTES, "a header is one block");
 
 /* The header of the file DIRECTORY/NAME, which only root may read. The two names are cut to 154 and 99 bytes; directory
  * may be "". Release 0.3 compares these bytes in a backup, so they must not change. */

@@ -10,7 +10,6 @@
 #ifndef COTDB_TOOL_H
 #define COTDB_TOOL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <json-c/json.h>

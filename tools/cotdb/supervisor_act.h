@@ -7,7 +7,6 @@
 #ifndef COTDB_SUPERVISOR_ACT_H
 #define COTDB_SUPERVISOR_ACT_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #define OCF_SUCCESS	      0

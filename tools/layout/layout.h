@@ -31,7 +31,6 @@
 #ifndef COTDB_LAYOUT_H
 #define COTDB_LAYOUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 

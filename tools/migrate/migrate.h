@@ -18,7 +18,6 @@
 #ifndef COTDB_MIGRATE_H
 #define COTDB_MIGRATE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -3,7 +3,6 @@
 #ifndef COTDB_NFS_CONF_SYNTAX_H
 #define COTDB_NFS_CONF_SYNTAX_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

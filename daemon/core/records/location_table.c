@@ -27,7 +27,7 @@
 #define BUCKETS_MIN   1024
 #define NOTHING	      0U /* an entry's number is its place and one */
 
-_Static_assert(CORE_TABLE_KEY_SIZE == crypto_shorthash_siphashx24_KEYBYTES, "a key of SipHash");
+static_assert(CORE_TABLE_KEY_SIZE == crypto_shorthash_siphashx24_KEYBYTES, "a key of SipHash");
 
 struct print {
 	uint64_t print, rest;

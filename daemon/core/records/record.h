@@ -144,7 +144,7 @@ struct location { /* location_table.c says what an entry is known by */
 	bool is_awaited : 1; /* it has a resolution */
 	bool is_named : 1;
 };
-_Static_assert(sizeof(struct location) == 32 && CORE_MAX_NODES < LOCATION_NOBODY, "they fit");
+static_assert(sizeof(struct location) == 32 && CORE_MAX_NODES < LOCATION_NOBODY, "they fit");
 struct location_db {
 	uint32_t db_id, n; /* n: how many entries; 0: the place is free */
 	uint8_t key[CORE_TABLE_KEY_SIZE];

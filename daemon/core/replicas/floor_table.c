@@ -72,7 +72,7 @@ static int held_read(struct cursor *s, struct core_held *h)
 
 #define HEAD_BYTES  (64 + 4 * CORE_MAX_NODES)
 #define FLOOR_BYTES (CORE_NAME_SIZE + 48 + 4 * HOLDERS_MAX)
-_Static_assert(HEAD_BYTES + CORE_MAX_DBS * FLOOR_BYTES <= CORE_FLOORS_MAX, "any table fits");
+static_assert(HEAD_BYTES + CORE_MAX_DBS * FLOOR_BYTES <= CORE_FLOORS_MAX, "any table fits");
 
 struct writer floor_table_encode(const struct floor_table *t)
 {

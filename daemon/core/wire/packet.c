@@ -119,7 +119,7 @@ void packet_encode_head(const struct core *c, struct writer *w, const struct pac
 #define DATA	    +4
 #define ENTRIES	    +0
 #define PACKET(name, of, handler, fields)                                                          \
-	_Static_assert(0 fields <= FIELDS_SIZE, "the fields of " #name " fit");
+	static_assert(0 fields <= FIELDS_SIZE, "the fields of " #name " fit");
 #include "packet.def"
 
 static size_t packet_size(const struct packet *p)

@@ -64,7 +64,7 @@ static bool is_same_nic(const struct address_link *l, const struct cib_address *
 	return l->how == a->how && strcmp(l->nic, a->nic) == 0;
 }
 
-_Static_assert(ADDRESS_NIC_SIZE == KERNEL_NAME_SIZE, "a nic is copied as a name of the kernel");
+static_assert(ADDRESS_NIC_SIZE == KERNEL_NAME_SIZE, "a nic is copied as a name of the kernel");
 
 static void nic_set(struct address_link *l, const struct cib_address *a)
 {

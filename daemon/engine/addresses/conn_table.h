@@ -6,7 +6,6 @@
 #ifndef COTDB_CONN_TABLE_H
 #define COTDB_CONN_TABLE_H
 
-#include <stdbool.h>
 #include "daemon/common/list.h"
 #include "lib/payload.h"
 

@@ -3,7 +3,6 @@
 #ifndef COTDB_ANSWER_H
 #define COTDB_ANSWER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct client;

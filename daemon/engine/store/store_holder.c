@@ -82,7 +82,7 @@ static pid_t mutex_tid(const struct store_db *db, uint64_t at)
 {
 	uint32_t word;
 
-	_Static_assert(offsetof(pthread_mutex_t, __data.__lock) == 0, "the futex comes first");
+	static_assert(offsetof(pthread_mutex_t, __data.__lock) == 0, "the futex comes first");
 	if (pread(tdb_fd(db->tdb), &word, sizeof(word), (off_t)at) != (ssize_t)sizeof(word))
 		return 0;
 	return (pid_t)(word & FUTEX_TID_MASK);

@@ -29,7 +29,7 @@ enum { SWEEP_ATTEMPTS = 3 };
 
 enum { SWEEP_DELAY_MS = 100 };
 
-_Static_assert(CORE_MAX_KEY == CTDB_MAX_KEY, "clients and core agree about the longest key");
+static_assert(CORE_MAX_KEY == CTDB_MAX_KEY, "clients and core agree about the longest key");
 
 static void sweep_assign(struct store *s);
 

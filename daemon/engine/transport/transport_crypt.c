@@ -17,9 +17,9 @@
 #include <string.h>
 #include "lib/cursor.h"
 
-_Static_assert(CRYPT_KEY == crypto_aead_aes256gcm_KEYBYTES, "both ciphers have the same keys");
-_Static_assert(CRYPT_NONCE == crypto_aead_aes256gcm_NPUBBYTES, "... and nonces");
-_Static_assert(CRYPT_TAG == crypto_aead_aes256gcm_ABYTES, "... and tags");
+static_assert(CRYPT_KEY == crypto_aead_aes256gcm_KEYBYTES, "both ciphers have the same keys");
+static_assert(CRYPT_NONCE == crypto_aead_aes256gcm_NPUBBYTES, "... and nonces");
+static_assert(CRYPT_TAG == crypto_aead_aes256gcm_ABYTES, "... and tags");
 
 static void way_begin(struct crypt_way *w, bool is_aes, const uint8_t key[CRYPT_KEY])
 {

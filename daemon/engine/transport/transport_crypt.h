@@ -13,7 +13,6 @@
 
 #include <sodium/crypto_aead_aes256gcm.h>
 #include <sodium/crypto_aead_chacha20poly1305.h>
-#include <stdbool.h>
 #include "lib/slice.h"
 
 enum {

@@ -18,11 +18,11 @@
 #include <sodium/utils.h>
 #include <string.h>
 
-_Static_assert(HANDSHAKE_MAC == crypto_auth_hmacsha256_BYTES, "HMAC with SHA-256");
-_Static_assert(HANDSHAKE_NONCE == crypto_kx_PUBLICKEYBYTES, "a nonce is a public key");
-_Static_assert(HANDSHAKE_SECRET == crypto_kx_SECRETKEYBYTES, "X25519");
-_Static_assert(CRYPT_KEY == crypto_kx_SESSIONKEYBYTES, "both ends of the key exchange");
-_Static_assert(CRYPT_KEY == crypto_auth_hmacsha256_BYTES, "a key is an HMAC");
+static_assert(HANDSHAKE_MAC == crypto_auth_hmacsha256_BYTES, "HMAC with SHA-256");
+static_assert(HANDSHAKE_NONCE == crypto_kx_PUBLICKEYBYTES, "a nonce is a public key");
+static_assert(HANDSHAKE_SECRET == crypto_kx_SECRETKEYBYTES, "X25519");
+static_assert(CRYPT_KEY == crypto_kx_SESSIONKEYBYTES, "both ends of the key exchange");
+static_assert(CRYPT_KEY == crypto_auth_hmacsha256_BYTES, "a key is an HMAC");
 
 /* What an HMAC is for, so that none is taken for another */
 static const char handshake_proof_label[] = "cotdb peer proof 1";

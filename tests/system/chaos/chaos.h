@@ -8,7 +8,6 @@
 #define COTDB_CHAOS_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include "lib/client.h"

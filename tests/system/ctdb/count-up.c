@@ -5,7 +5,6 @@
  * often it has begun with 1. Who sees a number become smaller has read an old copy: exit code 1; but for
  * "again", which writes, too, where the database is wiped meanwhile.
  */
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -5,7 +5,6 @@
  * each. empty: and empties each, as clients do that delete it.
  */
 #include <fcntl.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -37,7 +37,7 @@ __attribute__((constructor)) static void offset_map(void)
 }
 
 #define REAL(function)                                                                             \
-	static __typeof__(function) *real;                                                         \
+	static typeof(function) *real;                                                             \
 	if (real == NULL)                                                                          \
 	real = dlsym(RTLD_NEXT, #function)
 

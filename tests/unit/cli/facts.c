@@ -86,7 +86,7 @@ int tool_become(struct tool *t, const char *name)
 /* ---- the other nodes ---- */
 
 #undef ask_nodes
-__typeof__(mock_ask_nodes) ask_nodes;
+typeof(mock_ask_nodes) ask_nodes;
 
 /* One more, of an older release */
 void mock_ask_nodes(struct cotdb *h, json *status, const struct cotdb_control *c,

@@ -3,9 +3,7 @@
 #ifndef COTDB_FACTS_H
 #define COTDB_FACTS_H
 
-#include <stdbool.h>
-
 /* An engine on the socket "socket", with its files in the current directory. Closes ready_fd when it listens. */
-_Noreturn void facts_engine_serve(bool is_troubled, int ready_fd);
+[[noreturn]] void facts_engine_serve(bool is_troubled, int ready_fd);
 
 #endif

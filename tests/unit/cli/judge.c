@@ -17,12 +17,12 @@
 #include "tools/cotdb/output/recovery_text.h"
 #include "tools/cotdb/output/status_text.h"
 
-static __typeof__(field) plain_field;
-static __typeof__(field_text) plain_text;
-static __typeof__(field_number) plain_number;
-static __typeof__(field_bool) plain_bool;
-static __typeof__(field_count) plain_count;
-static __typeof__(field_at) plain_at;
+static typeof(field) plain_field;
+static typeof(field_text) plain_text;
+static typeof(field_number) plain_number;
+static typeof(field_bool) plain_bool;
+static typeof(field_count) plain_count;
+static typeof(field_at) plain_at;
 #define field	     plain_field
 #define field_text   plain_text
 #define field_number plain_number

@@ -7,7 +7,6 @@
 #define COTDB_ARCHIVE_H
 
 #include <sodium.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include "backup_file.h"
 #include "content.h"

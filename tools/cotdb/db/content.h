@@ -6,7 +6,6 @@
 #ifndef COTDB_CONTENT_H
 #define COTDB_CONTENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include "lib/slice.h"

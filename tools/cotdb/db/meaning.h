@@ -4,7 +4,6 @@
 #ifndef COTDB_MEANING_H
 #define COTDB_MEANING_H
 
-#include <stdbool.h>
 #include "content.h"
 
 #define MEANING_NAME_SIZE 256

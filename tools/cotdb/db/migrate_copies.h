@@ -6,7 +6,6 @@
 #ifndef COTDB_MIGRATE_COPIES_H
 #define COTDB_MIGRATE_COPIES_H
 
-#include <stdbool.h>
 #include "content.h"
 
 struct migrate_copy {

@@ -3,7 +3,6 @@
 #ifndef COTDB_SAMBA_FILES_H
 #define COTDB_SAMBA_FILES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define SAMBA_FILES_MAX_BYTES (2U << 20) /* together; the manifest has to hold them */

@@ -4,7 +4,6 @@
 #define COTDB_TIMELINE_H
 
 #include <json-c/json.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #define TIMELINE_MOST 32768U /* events; then the oldest are forgotten */

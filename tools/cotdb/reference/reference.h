@@ -3,7 +3,6 @@
 #ifndef COTDB_REFERENCE_H
 #define COTDB_REFERENCE_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #define REFERENCE_COLUMNS_MIN 40U

@@ -11,8 +11,6 @@
 #ifndef COTDB_REDACT_H
 #define COTDB_REDACT_H
 
-#include <stdbool.h>
-
 #define REDACTED "REMOVED"
 
 enum redact_place {

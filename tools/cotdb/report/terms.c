@@ -6,7 +6,6 @@
 #include "terms.h"
 
 #include <ctype.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -3,7 +3,6 @@
 #ifndef COTDB_SCREEN_H
 #define COTDB_SCREEN_H
 
-#include <stdbool.h>
 #include <termios.h>
 
 struct screen {

@@ -53,7 +53,7 @@ static bool is_unsupported(int error)
 #define DEFINE(type, name, ...)                                                                    \
 	type failing_##name(__VA_ARGS__) __asm__(#name);                                           \
 	type failing_##name(__VA_ARGS__)
-#define NEXT(name) (__extension__(__typeof__(&failing_##name)) dlsym(RTLD_NEXT, #name))
+#define NEXT(name) (__extension__(typeof(&failing_##name)) dlsym(RTLD_NEXT, #name))
 
 #define CALL(type, name, arguments, ...)                                                           \
 	DEFINE(type, name, __VA_ARGS__)                                                            \

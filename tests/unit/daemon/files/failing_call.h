@@ -6,8 +6,6 @@
 #ifndef COTDB_FAILING_CALL_H
 #define COTDB_FAILING_CALL_H
 
-#include <stdbool.h>
-
 /* n counts from 1. is_lasting: all later calls fail, too */
 void failing_call_begin(unsigned int n, bool is_lasting);
 /* The name of the first call that has failed; NULL: there were fewer than n */

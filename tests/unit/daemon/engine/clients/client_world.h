@@ -3,8 +3,6 @@
 #ifndef COTDB_CLIENT_WORLD_H
 #define COTDB_CLIENT_WORLD_H
 
-#include <stdbool.h>
-
 #define WORLD_COMMAND 0xAE00000000000001ULL
 enum world_command {
 	WORLD_ACTIVE = 1,
