@@ -12,8 +12,8 @@ AC_PROG_CC
 AC_USE_SYSTEM_EXTENSIONS
 AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#if __GNUC__ < 16 && __clang_major__ < 22
 #error too old
-#endif]])], [], [AC_MSG_ERROR([$CC is too old: cotdb needs GCC 16 or clang 22, or later. Put one first in PATH, or name it
-with CC=; doc/packages.md says where to get one.])])
+#endif]])], [], [AC_MSG_ERROR([$CC is too old: cotdb needs GCC 16 or clang 22, or later.
+Name one with CC=; see "The compiler" in doc/packages.md.])])
 dnl the defaults of automake and libtool have a "u", of which ar warns
 : "${ARFLAGS=cr}" "${AR_FLAGS=cr}"
 AC_SUBST([ARFLAGS])

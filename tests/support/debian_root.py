@@ -187,7 +187,7 @@ def compiler():
         if not os.path.exists(place):
             print(f"installing GCC in {place}", flush=True)
             shutil.rmtree(place + ".new", ignore_errors=True)
-            outside([INSTALL_GCC, place + ".new/usr/local"], place + ".log", "the installation of GCC", umask=0o022)
+            outside([INSTALL_GCC, place + ".new/usr/local"], place + ".log", "the installation of GCC")
             os.rename(place + ".new", place)
     return place
 
