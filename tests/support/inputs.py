@@ -13,7 +13,8 @@ Noted while it runs (tools/sandbox.d/used.py):
 * "source PATH", "block [PAGE, WORDS]": a file of the checkout, or a block of a page, that the sandbox has read;
 * "file PATH": a file outside the checkout.
 
-A test that starts no sandbox also depends on PRODUCT, unless its own file has "# reads only: [PATTERN...]".
+Every test depends on the compiler's version. A test that starts no sandbox also depends on PRODUCT, unless its own
+file has "# reads only: [PATTERN...]".
 
 A program stands for the sources that it is compiled from, so neither its debug data nor a line's number counts, and
 the version does not. Comments and white space in code (meaning.py) count only in what matches a line
@@ -201,7 +202,7 @@ class Inputs:
             parts += sorted((deb, deb.stat().st_mtime) for deb in Path(os.environ["COTDB_PACKAGES"]).glob("*.deb"))
         if "HEAD" in patterns:
             parts.append(self.uncommitted(paths))
-        return digest(parts, self.executables() * ("sandbox watched" in used))
+        return digest(parts, made_of.compiler(), self.executables() * ("sandbox watched" in used))
 
     def key_after_run(self, test: str, used: list[str], began_at: float) -> str:
         """Empty if something that it depends on has been edited since it was read here: no key is right then"""

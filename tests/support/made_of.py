@@ -36,6 +36,12 @@ def program(path: str, top: str, build: str) -> tuple[set[str], set[str]] | None
     return {value for what, value in values if what == "producer"}, files
 
 
+@functools.cache
+def compiler() -> str:
+    """What it says of its version. It need not be from a package."""
+    return subprocess.run("${CC:-gcc} --version", shell=True, capture_output=True, text=True).stdout
+
+
 def installed_at() -> float:
     """When packages were last installed. Without dpkg: when a program or library was."""
     return max(os.stat(path).st_mtime for path in ([DPKG] if os.path.exists(DPKG) else SYSTEM) if os.path.exists(path))
