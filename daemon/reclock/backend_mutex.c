@@ -59,7 +59,7 @@ static bool is_time_to_try(void)
 }
 
 /* In the child. Arguments are separated by spaces, without quotes or a shell, as with ctdbd. */
-[[noreturn]] static void helper_exec(const struct reclock *r, int out, int err)
+static _Noreturn void helper_exec(const struct reclock *r, int out, int err)
 {
 	char line[PATH_MAX], *argv[PATH_MAX / 2 + 1], *rest;
 	size_t n = 0;
@@ -88,7 +88,7 @@ static bool helper_ends(const struct reclock *r)
 }
 
 /* In the child. As a member of the group it keeps the group's number from being used again. */
-[[noreturn]] static void guard_run(const struct reclock *r, int parent_pidfd)
+static _Noreturn void guard_run(const struct reclock *r, int parent_pidfd)
 {
 	struct pollfd parent = { .fd = parent_pidfd, .events = POLLIN };
 	sigset_t all;

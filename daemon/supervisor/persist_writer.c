@@ -16,7 +16,7 @@
 #define KILLS_MAX 3 /* then it is over, as if the disk did not take it */
 
 /* The process: all that it holds is its end of the pipe. Its exit code is an errno, or 0. */
-[[noreturn]] static void writer_main(int fd, const char *dir)
+static _Noreturn void writer_main(int fd, const char *dir)
 {
 	static struct persist p;
 	ssize_t n;

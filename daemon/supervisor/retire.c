@@ -153,7 +153,7 @@ static int jobs_collect(struct retire *r, const char *dir)
 	return rc;
 }
 
-[[noreturn]] static void job_main(const char *path)
+static _Noreturn void job_main(const char *path)
 {
 	int rc = retire_file(path);
 
@@ -230,7 +230,7 @@ size_t retire_waiting(const struct retire *r, const char **name)
 	return n;
 }
 
-[[noreturn]] static void killer_main(const struct retire *r, const pid_t *known, size_t n)
+static _Noreturn void killer_main(const struct retire *r, const pid_t *known, size_t n)
 {
 	for (size_t i = 0; i < n; i++) {
 		for (size_t k = 0; k < r->n; k++) {

@@ -30,7 +30,7 @@ static int refusal_print(const struct start_error *e)
 }
 
 /* The parent's part: ends when the child reports how the start went, or when it dies */
-[[noreturn]] static void parent_wait(int fd, pid_t child)
+static _Noreturn void parent_wait(int fd, pid_t child)
 {
 	struct start_error e = { 0 };
 	int status;

@@ -25,7 +25,7 @@ struct counters_kept {
 
 /* NAME_minus(a, b): subtracts every u32, the counters, of every structure of payload.def */
 #define STRUCT(name, bytes)                                                                        \
-	[[maybe_unused]] static void name##_minus(struct name *a, const struct name *b)            \
+	static void __attribute__((unused)) name##_minus(struct name *a, const struct name *b)     \
 	{                                                                                          \
 		(void)a, (void)b;
 #define END(name) }
@@ -43,8 +43,8 @@ struct counters_kept {
 #define OF(structure, field) structure##_minus(&a->field, &b->field);
 #define OFS(structure, field, n)
 #define PAD(bytes)
-[[maybe_unused]] static void ctdb_address_minus(struct ctdb_address *a,
-						const struct ctdb_address *b)
+static void __attribute__((unused))
+ctdb_address_minus(struct ctdb_address *a, const struct ctdb_address *b)
 {
 	(void)a, (void)b;
 }

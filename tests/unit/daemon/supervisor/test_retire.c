@@ -63,7 +63,7 @@ static char ask(struct client *c, char what)
 
 /* The life of a client: l lock, u unlock, f fetch ('+' there, '-' not), o give up the ACTIVE lock, which a child of smbd
  * does not have */
-[[noreturn]] static void client_main(const char *path, int in, int out, int hash_size, int flags)
+static _Noreturn void client_main(const char *path, int in, int out, int hash_size, int flags)
 {
 	struct tdb_context *tdb = tdb_open(path, hash_size, flags, O_RDWR | O_CREAT, 0600);
 	char what, say = 'r';
