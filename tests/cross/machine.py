@@ -7,7 +7,6 @@ its kernel no handler for foreign programs."""
 import contextlib
 import hashlib
 import os
-import shutil
 import subprocess
 import sys
 from dataclasses import dataclass
@@ -16,7 +15,7 @@ HERE = os.path.dirname(os.path.realpath(__file__))
 sys.path[:0] = [HERE + "/../support", HERE + "/../../tools/sandbox.d"]
 import debian_root                                                              # noqa: E402
 from build import packages                                                      # noqa: E402
-from debian_root import CACHE, INSTALL, NoRoot                                  # noqa: E402
+from debian_root import INSTALL, NoRoot                                         # noqa: E402
 
 QEMU_RELEASE = "trixie"     # its qemu-user is linked statically, so it runs on any release
 BINFMT = "/proc/sys/fs/binfmt_misc"
@@ -28,19 +27,15 @@ shift; exec "$@" </dev/null"""
 
 def unpacked(name, release, architecture, packages, tidy):
     """The directory with what tidy() leaves of these packages and of all that they need"""
-    place = f"{CACHE}/{name}-{release}-{hashlib.sha256(str(packages).encode()).hexdigest()[:8]}"
-    os.makedirs(CACHE, exist_ok=True)
-    with debian_root.locked(name):
-        if not os.path.exists(place):
-            print(f"unpacking packages in {place}", flush=True)
-            shutil.rmtree(place + ".new", ignore_errors=True)
-            options = [f"--aptopt={x}" for x in debian_root.apt_settings()]
-            options += [f"--architectures={architecture}"] if architecture else []
-            debian_root.outside(["mmdebstrap", "--variant=extract", "--include=" + ",".join(packages), *options,
-                                 release, place + ".new", debian_root.mirror()], place + ".log", f"unpacking {name}")
-            tidy(place + ".new")
-            os.rename(place + ".new", place)
-    return place
+    def fill(directory: str, log: str) -> None:
+        options = [f"--aptopt={x}" for x in debian_root.apt_settings()]
+        options += [f"--architectures={architecture}"] if architecture else []
+        debian_root.outside(["mmdebstrap", "--variant=extract", "--include=" + ",".join(packages), *options,
+                             release, directory, debian_root.mirror()], log, f"unpacking {name}")
+        tidy(directory)
+
+    return debian_root.cached(f"{name}-{release}-{hashlib.sha256(str(packages).encode()).hexdigest()[:8]}",
+                              "unpacking packages", fill)
 
 
 def keep(directory, *names):

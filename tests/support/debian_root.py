@@ -27,6 +27,7 @@ import os
 import shutil
 import subprocess
 import tempfile
+from collections.abc import Callable
 
 HERE = os.path.dirname(os.path.realpath(__file__))
 INSTALL = os.path.normpath(HERE + "/../../tools/install-packages")
@@ -162,34 +163,40 @@ def apt_settings():
     return [x for x in lines if x.startswith(("Acquire::http", "Acquire::Check-", "Acquire::Retries"))]
 
 
+def cached(name: str, doing: str, fill: Callable[[str, str], None]) -> str:
+    """The cache's directory of this name. If it is missing, fill(directory, log) makes it under another name, so
+    that an interrupted attempt is never taken for a finished one."""
+    place = f"{CACHE}/{name}"
+    os.makedirs(CACHE, exist_ok=True)
+    with locked(name):
+        if not os.path.exists(place):
+            print(f"{doing} in {place}", flush=True)
+            shutil.rmtree(place + ".new", ignore_errors=True)
+            fill(place + ".new", place + ".log")
+            os.rename(place + ".new", place)
+    return place
+
+
 def base(release):
     """The minimal system's directory; makes it when it is missing."""
-    place = f"{CACHE}/{release}"
-    with locked(release):
-        if not os.path.exists(place):
-            print(f"making a Debian {release} in {place}", flush=True)
-            if not shutil.which("mmdebstrap"):
-                outside(["apt-get", "-q", "-y", "-o", "DPkg::Lock::Timeout=300", "--no-install-recommends", "install",
-                         "mmdebstrap"], place + ".log", "the installation of mmdebstrap")
-            shutil.rmtree(place + ".new", ignore_errors=True)
-            options = [f"--aptopt={x}" for x in [*apt_settings(), 'APT::Install-Recommends "false"']]
-            outside(["mmdebstrap", "--variant=apt", "--include=ca-certificates,mount", "--skip=cleanup/apt/lists",
-                     "--dpkgopt=force-unsafe-io", *options, release, place + ".new", mirror()],
-                    place + ".log", f"making a Debian {release}")
-            os.rename(place + ".new", place)
-    return place
+    def fill(directory: str, log: str) -> None:
+        if not shutil.which("mmdebstrap"):
+            outside(["apt-get", "-q", "-y", "-o", "DPkg::Lock::Timeout=300", "--no-install-recommends", "install",
+                     "mmdebstrap"], log, "the installation of mmdebstrap")
+        options = [f"--aptopt={x}" for x in [*apt_settings(), 'APT::Install-Recommends "false"']]
+        outside(["mmdebstrap", "--variant=apt", "--include=ca-certificates,mount", "--skip=cleanup/apt/lists",
+                 "--dpkgopt=force-unsafe-io", *options, release, directory, mirror()],
+                log, f"making a Debian {release}")
+
+    return cached(release, f"making a Debian {release}", fill)
 
 
-def compiler():
+def compiler() -> str:
     """The layer with GCC; makes it when it is missing, or its installer has changed."""
-    place = f"{CACHE}/gcc-{hashlib.sha256(read(INSTALL_GCC).encode()).hexdigest()[:8]}"
-    with locked("gcc"):
-        if not os.path.exists(place):
-            print(f"installing GCC in {place}", flush=True)
-            shutil.rmtree(place + ".new", ignore_errors=True)
-            outside([INSTALL_GCC, place + ".new/usr/local"], place + ".log", "the installation of GCC")
-            os.rename(place + ".new", place)
-    return place
+    def fill(directory: str, log: str) -> None:
+        outside([INSTALL_GCC, directory + "/usr/local"], log, "the installation of GCC")
+
+    return cached(f"gcc-{hashlib.sha256(read(INSTALL_GCC).encode()).hexdigest()[:8]}", "installing GCC", fill)
 
 
 def add_layer(release, below, path, argv):
