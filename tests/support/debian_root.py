@@ -10,8 +10,8 @@ What is done in one is gone when it ends, processes included, and any number can
 overlay (overlayfs) above a base system that is made once and kept in /var/cache/cotdb-tests, or $COTDB_ROOTS, and
 so are the packages. The directory may be deleted when nothing runs. The network, /dev and /sys are the machine's own.
 
-These releases have older compilers than cotdb needs. So a root that builds it also has the GCC of tools/install-gcc,
-in /usr/local.
+The stable releases have older compilers than cotdb needs. So a root that builds it also has the GCC of
+tools/install-gcc, in /usr/local. Unstable builds with its own GCC.
 
 Nothing is changed from outside in the layers of a root that runs: Linux calls the result undefined
 (Documentation/filesystems/overlayfs.rst, "Changes to underlying filesystems"). So each has links to the packages.
@@ -262,7 +262,7 @@ class DebianRoot:
         if why := obstacle():
             raise NoRoot(why)
         self.release, self.groups, self.binds, self.layers = release, list(groups), binds, list(layers)
-        self.has_gcc = has_gcc or "build" in groups
+        self.has_gcc = (has_gcc or "build" in groups) and release != UNSTABLE
         self.packages = f"{CACHE}/packages-{stable(release)}"
         self.holder = None
 
