@@ -2,6 +2,7 @@
 """tests/run in a small tree of its own: tiers, verdicts, time limits, the order of tests, and an interrupted --all."""
 # reads only: tests/run
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -14,6 +15,12 @@ import pytest
 from timetable import Timetable
 from selection import SOURCE, Test
 
+INSTALLER = SOURCE / "tools/install-packages"
+ONLY_LISTS = """#!/bin/sh
+[ "$1" != --list ] || exec "${0%/*}/list-packages" "$@"
+echo "would install: $*"
+"""
+
 
 class Tree:
     def __init__(self, top):
@@ -22,8 +29,11 @@ class Tree:
                     "TESTS_USED": ""}
         shutil.copytree(SOURCE / "tests/support", self.top / "tests/support", ignore=shutil.ignore_patterns("test_*"))
         shutil.copytree(SOURCE / "tools/sandbox.d", self.top / "tools/sandbox.d")
-        for path in "tests/run", "tests/conftest.py", "tests/pytest.ini", "tools/install-packages":
+        for path in "tests/run", "tests/conftest.py", "tests/pytest.ini":
             shutil.copy(SOURCE / path, self.top / path)
+        shutil.copy(INSTALLER, self.top / "tools/list-packages")
+        self.put("tools/install-packages", ONLY_LISTS)
+        (self.top / "tools/install-packages").chmod(0o755)
         self.put("configure", "")
         self.put("build/Makefile", "all install:\n")
 
@@ -194,6 +204,20 @@ def test_all_continues(tree, tmp_path):
     assert (code, ran) == (1, {"long-first"}) and "failed: some/second: it is flaky" in output
     tree.script("system/some/long-second")
     assert tree.run("--all")[::2] == (0, {"long-second"})
+
+
+def test_all_installs_everything_before_its_first_test(tree):
+    def installed(option):
+        before_tests, mark, _ = tree.run(option)[1].partition("logs in ")
+        assert mark
+        return set(" ".join(re.findall("would install: (.*)", before_tests)).split())
+
+    tree.script("some/test-one")
+    tree.env.pop("IN_DEBIAN_ROOT", None)
+    groups = set(re.findall(r"(?m)^\t(\w+)\) wanted=", INSTALLER.read_text()))
+    parts_of_others, not_for_tests_here = {"apt", "python", "samba", "dbench"}, {"bench", "coverage", "node"}
+    assert installed("--full") == {"build", "sandbox", "tests", "pytest"}
+    assert installed("--all") == groups - parts_of_others - not_for_tests_here
 
 
 def test_no_result_stands_for_a_file_that_was_edited_meanwhile(tree):
