@@ -24,10 +24,11 @@
   --times N                   each test N times
   --jobs N                    at most so many tests at once. Within that, tests/times decides which run side by side.
 
-It installs missing packages if it has root and apt, and otherwise names them; --all begins with those of all tests.
-Then it builds (in build/, or $SANDBOX_BUILD). It ends with what was retried, left out, did not run or failed, each with
-the reason, and the line "N passed, N failed". For --all, a result stands, a failure too, until something changes that
-the test has run or read: see tests/support/inputs.py.
+It installs missing packages if it has root and apt, and otherwise names them. Then it builds (in build/, or
+$SANDBOX_BUILD). It ends with what was retried, left out, did not run or failed, each with the reason, and the line
+"N passed, N failed". For --all, a result stands, a failure too, until something changes that the test has run or read:
+see tests/support/inputs.py. That includes packages, so --all without NAME or --release installs those of all tests
+before it begins.
 
 What stays on the machine, and may be deleted when no test runs:
   build/, and the Debian packages; build/results has the results that --all goes by
@@ -42,6 +43,7 @@ import math
 import os
 import re
 import signal
+import subprocess
 import sys
 import tempfile
 import threading
@@ -65,7 +67,7 @@ RESULTS = build.BUILD + "/results"
 LASTING = "chaos/ageing"    # takes all the time of --soak, beside the others
 SOAK_JOBS, TAIL_LINES = 2, 40
 # The groups of packages that single tests install on this machine. apt may then upgrade a package that all tests use,
-# which voids every result so far. So --all installs them before its first test.
+# which voids every result so far. So a whole --all installs them before its first test.
 FURTHER_GROUPS = """bindfs cephfs cifs conntrack firewalld fuzz glusterfs ipmi lint mutex nfs probes prometheus qdevice
     rpm rsync s390x sshd sssd strace vm""".split()
 
@@ -209,12 +211,13 @@ def logs_make(ask):
 def packages_get(ask, tests):
     """Names all that is missing at once, but ends only if no test could do without it"""
     groups = [*GROUPS, *sorted({test.title.partition("/")[0] for test in tests} & set(OWN_GROUPS))]
-    if ask.resumes and not debian_root.is_inside():     # what is installed there is gone after the run
-        groups += FURTHER_GROUPS
     if why := build.missing(*groups):
         print(why, "Tests that need these will fail, or not run.", sep="\n", flush=True)
         if why := build.missing("build", *["sandbox", "samba"] * ask.needs_root):
             sys.exit(f"tests/run cannot begin without some of them:\n{why}")
+    # It says why if it fails, and each test then tries again for its own. Another release's root forgets its packages.
+    if ask.resumes and not ask.names and not debian_root.is_inside():
+        subprocess.run([debian_root.INSTALL, *FURTHER_GROUPS], check=False)
 
 
 def results_make():

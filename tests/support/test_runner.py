@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """tests/run in a small tree of its own: tiers, verdicts, time limits, the order of tests, and an interrupted --all."""
-# reads only: tests/run
+# reads only: tests/run tools/install-packages
 import os
 import re
 import shutil
@@ -19,6 +19,7 @@ INSTALLER = SOURCE / "tools/install-packages"
 ONLY_LISTS = """#!/bin/sh
 [ "$1" != --list ] || exec "${0%/*}/list-packages" "$@"
 echo "would install: $*"
+case " $* " in *" $BROKEN_GROUP "*) exit 1 ;; esac
 """
 
 
@@ -207,17 +208,18 @@ def test_all_continues(tree, tmp_path):
 
 
 def test_all_installs_everything_before_its_first_test(tree):
-    def installed(option):
-        before_tests, mark, _ = tree.run(option)[1].partition("logs in ")
-        assert mark
-        return set(" ".join(re.findall("would install: (.*)", before_tests)).split())
+    def installed(*args):
+        code, output, _ = tree.run(*args)
+        assert code == 0 and output.endswith("1 passed, 0 failed\n")
+        return set(" ".join(re.findall("would install: (.*)", output.partition("logs in ")[0])).split())
 
     tree.script("some/test-one")
     tree.env.pop("IN_DEBIAN_ROOT", None)
+    tree.env["BROKEN_GROUP"] = "cephfs"     # which must not end the run
     groups = set(re.findall(r"(?m)^\t(\w+)\) wanted=", INSTALLER.read_text()))
     parts_of_others, not_for_tests_here = {"apt", "python", "samba", "dbench"}, {"bench", "coverage", "node"}
-    assert installed("--full") == {"build", "sandbox", "tests", "pytest"}
     assert installed("--all") == groups - parts_of_others - not_for_tests_here
+    assert installed("--full") == installed("--all", "some") == {"build", "sandbox", "tests", "pytest"}
 
 
 def test_no_result_stands_for_a_file_that_was_edited_meanwhile(tree):
