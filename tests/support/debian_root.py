@@ -255,7 +255,7 @@ class DebianRoot:
 
     def __init__(self, release, groups=(), binds=(), layers=(), has_gcc=False):
         """binds: (directory here, its place inside) that it shares; layers: what lies above the base, the highest
-        first; has_gcc: also without the group "build", which brings it"""
+        first; has_gcc: also without the group "build", which brings it. Unstable never gets that GCC."""
         known = OLDEST, *RELEASES, BACKPORTS, UNSTABLE
         if release not in known:
             raise NoRoot(f"there is no Debian {release} for tests, but only {', '.join(known)}")
