@@ -42,6 +42,7 @@ libcheck_a_SOURCES = \
 	tools/check/problems.c \
 	tools/check/rules.def \
 	tools/check/sbd_conf.c tools/check/sbd_conf.h \
+	tools/check/share_acls.c \
 	tools/check/share_mounts.c \
 	tools/check/shares.c \
 	tools/check/smbd.c tools/check/smbd.h \

@@ -165,7 +165,10 @@ static void share_judge(const struct search *s, const struct mounts *mounts, siz
 {
 	const bool has_oplocks = smb_conf_bool(s->conf, section, "oplocks", true);
 	const bool has_posix = smb_conf_bool(s->conf, section, "posix locking", true);
-	char *place = share_has_files(s->conf, section) && (has_oplocks || !has_posix)
+	const bool hides_locks = has_oplocks || !has_posix;
+	const bool needs_acls =
+	    share_relies_on_acls(s->conf, section) && !share_acls_are_reviewed(s->conf, section);
+	char *place = share_has_files(s->conf, section) && (hides_locks || needs_acls)
 			  ? share_place(mounts, s->conf, section)
 			  : NULL;
 
@@ -173,12 +176,17 @@ static void share_judge(const struct search *s, const struct mounts *mounts, siz
 		if (places[i] == NULL ||
 		    (!path_is_below(place, places[i]) && !path_is_below(places[i], place)))
 			continue;
-		report(all, CIB_RULE_NFS_LOCKS, 0,
-		       "[%.60s] overlaps the export %.100s, and lacks %s%s%s",
-		       s->conf->sections[section].name, name_of(&e->list[i]),
-		       has_oplocks ? "'oplocks = no'" : "",
-		       has_oplocks && !has_posix ? " and " : "",
-		       has_posix ? "" : "'posix locking = yes'");
+		if (needs_acls)
+			report(all, CIB_RULE_ACLS_BYPASSED, 0,
+			       "[%.60s] has ACLs that the export %.100s ignores",
+			       s->conf->sections[section].name, name_of(&e->list[i]));
+		if (hides_locks)
+			report(all, CIB_RULE_NFS_LOCKS, 0,
+			       "[%.60s] overlaps the export %.100s, and lacks %s%s%s",
+			       s->conf->sections[section].name, name_of(&e->list[i]),
+			       has_oplocks ? "'oplocks = no'" : "",
+			       has_oplocks && !has_posix ? " and " : "",
+			       has_posix ? "" : "'posix locking = yes'");
 		break;
 	}
 	free(place);

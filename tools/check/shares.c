@@ -14,6 +14,7 @@
 
 #include <fnmatch.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include "cib_filesystem.h"
 #include "daemon/samba/share_root.h"
@@ -205,6 +206,20 @@ static void check_lock_directory(const struct smb_conf *conf, const struct mount
 				 m->type);
 }
 
+static void check_acls(const struct smb_conf *conf, const struct mounts *mounts, uint32_t nodeid,
+		       struct cib_findings *f)
+{
+	size_t *bypassed = share_acls_find_bypassed(conf, mounts);
+
+	f->is_out_of_memory |= bypassed == NULL;
+	for (size_t i = 1; bypassed != NULL && i < conf->n_sections; i++)
+		if (bypassed[i] != 0)
+			cib_findings_add(f, CIB_RULE_ACLS_BYPASSED, nodeid,
+					 "[%.80s] ignores the ACLs of [%.80s]",
+					 conf->sections[i].name, conf->sections[bypassed[i]].name);
+	free(bypassed);
+}
+
 void check_shares(const struct smb_conf *conf, const char *mounts_path, const char *version,
 		  uint32_t nodeid, struct cib_findings *f)
 {
@@ -217,6 +232,7 @@ void check_shares(const struct smb_conf *conf, const char *mounts_path, const ch
 	(void)mounts_read(mounts_path, &mounts);
 	check_databases(conf, nodeid, f);
 	check_lock_directory(conf, &mounts, nodeid, f);
+	check_acls(conf, &mounts, nodeid, f);
 	roots = share_roots_new(conf, &mounts);
 	f->is_out_of_memory |= roots == NULL;
 	for (s.section = 1; roots != NULL && s.section < conf->n_sections; s.section++) {

@@ -8,6 +8,7 @@
 #include "findings.h"
 
 struct json_object;
+struct mounts;
 
 /* The setting that is "no" for local opens */
 #define CLUSTERED_OPENS "ctdb:smbXsrv_open_global.tdb"
@@ -43,10 +44,19 @@ bool multichannel_is_chosen(const char *log);
 void check_multichannel(const struct cib *cib, const struct smb_conf *conf, const char *log,
 			uint32_t nodeid, struct cib_findings *f);
 
-/* Checks only the shares' locks and handles. mounts_path: the table of this node's mounts, such as /proc/self/mounts;
- * version: smbd's, such as "4.25.4-Debian", or "" if it is unknown */
+/* Checks only the shares' locks, handles and ACLs. mounts_path: the table of this node's mounts, such as
+ * /proc/self/mounts; version: smbd's, such as "4.25.4-Debian", or "" if it is unknown */
 void check_shares(const struct smb_conf *conf, const char *mounts_path, const char *version,
 		  uint32_t nodeid, struct cib_findings *f);
+
+/* share_acls.c: for each section, a share that relies on ACLs and whose files it serves without them; or 0. Shares
+ * without a local path, and symbolic links on a shared filesystem, are not seen (mounts_resolve()). The caller frees the
+ * result. NULL: out of memory */
+size_t *share_acls_find_bypassed(const struct smb_conf *conf, const struct mounts *mounts);
+/* Whether only Windows ACLs protect that share's files */
+bool share_relies_on_acls(const struct smb_conf *conf, size_t section);
+/* Whether the admin has ended that share's finding acls-bypassed */
+bool share_acls_are_reviewed(const struct smb_conf *conf, size_t section);
 
 /* share_mounts.c: whether that smbd is tied to the resources that mount its shares */
 void check_share_mounts(const struct cib *cib, const struct cib_primitive *smbd,

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include "daemon/samba/share_root.h"
 #include "takeover.h"
+#include "tools/check/smbd.h"
 #include "tools/common/name.h"
 #include "tools/smb_conf/load.h"
 
@@ -87,6 +88,26 @@ static void local_roots_check(struct setup *s, const struct smb_conf *now,
 	share_roots_free(roots);
 }
 
+/* The n missing shares are the last sections of `then`. One that is taken over grants no more than it did before. */
+static void acls_check(struct setup *s, const struct smb_conf *then,
+		       const struct setup_share *const *missing, size_t n)
+{
+	size_t *bypassed = allocated(share_acls_find_bypassed(then, &s->mounts));
+
+	for (size_t i = 0; i < n; i++) {
+		const size_t other = bypassed[then->n_sections - n + i];
+
+		if (other != 0 && missing[i]->old == 0)
+			setup_refuse(s,
+				     "the share [%s] would let all users past the Windows ACLs of "
+				     "[%s]; choose another directory, or make the share with an "
+				     "empty one, give it the same 'vfs objects' and 'acl_xattr:' "
+				     "settings, and only then change its path",
+				     missing[i]->name, then->sections[other].name);
+	}
+	free(bypassed);
+}
+
 static void existing_compare(struct setup *s, const struct setup_share *share,
 			     const struct smb_conf *now, size_t section,
 			     struct registry_changes *changes)
@@ -166,6 +187,7 @@ static void missing_add(struct setup *s, const struct smb_conf *now, const char 
 	    (roots = share_roots_new(&then, &s->mounts)) == NULL)
 		abort();
 	local_roots_check(s, now, roots);
+	acls_check(s, &then, missing, n);
 	for (size_t i = 0; i < n; i++) {
 		struct registry_change *change = registry_change_of(changes, missing[i]->name);
 

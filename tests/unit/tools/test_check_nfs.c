@@ -26,12 +26,16 @@
 #define REST	    "Export_Id = 1; Pseudo = /p; FSAL { Name = VFS; }\r\n}\r\n"
 #define SHARE(path) "[s]\n\tpath = " path "\n"
 #define BOTH	    "\toplocks = No\n"
+#define ONLY_ACLS   "\tvfs objects = acl_xattr\n\tacl_xattr:ignore system acls = yes\n"
 
 static const struct {
 	const char *exports, *share, *rules;
 } rows[] = {
 	{ VFS("/no-fs/a"), SHARE("/no-fs/a"), "nfs-locks " },
 	{ VFS("/no-fs/a"), SHARE("/no-fs/a") BOTH, "" },
+	{ VFS("/no-fs/a/b"), SHARE("/no-fs/a") BOTH ONLY_ACLS, "acls-bypassed " },
+	{ VFS("/no-fs/a"), SHARE("/no-fs/a") BOTH ONLY_ACLS "\tcotdb:reviewed acls = yes\n", "" },
+	{ VFS("/no-fs/b"), SHARE("/no-fs/a") BOTH ONLY_ACLS, "" },
 	{ VFS("/no-fs/a"), SHARE("/no-fs/a") BOTH "\tposix locking = No\n", "nfs-locks " },
 	{ VFS("/no-fs/a/"), SHARE("/no-fs/a/%U"), "nfs-locks " },
 	{ VFS("/no-fs/a/b/c"), SHARE("/no-fs/a"), "nfs-locks " },

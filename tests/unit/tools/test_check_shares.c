@@ -49,10 +49,30 @@
 #define HARMFUL(why)	  "root-local [s] has fileid:nolock_paths: " why ";"
 #define INSIDE		  HARMFUL("while it is open, it can be renamed or deleted through [o]")
 #define OUTDATED	  "with directory leases, clients keep outdated listings"
+#define ACL_MODULE	  "\tvfs objects = acl_xattr\n"
+#define ONLY_ACLS	  ACL_MODULE "\tacl_xattr:ignore system acls = yes\n"
+#define BYPASSED	  "acls-bypassed [o] ignores the ACLs of [s];"
 
 static const struct {
 	const char *conf, *found;
 } rows[] = {
+	{ GLOBAL SHARE("/a/b") ONLY_ACLS OTHER("o", "/a/b/"), BYPASSED },
+	{ GLOBAL SHARE("/a/b") ONLY_ACLS OTHER("o", "/a/b/%U"), BYPASSED },
+	{ GLOBAL SHARE("/a/%U") ONLY_ACLS OTHER("o", "/a"), BYPASSED },
+	{ GLOBAL SHARE("/a/b") ONLY_ACLS OTHER("o", "/a/b/c") ACL_MODULE, BYPASSED },
+	{ GLOBAL ONLY_ACLS SHARE("/a/b") "[o]\n\tpath = /a\n\tvfs objects = catia\n", BYPASSED },
+	{ GLOBAL SHARE("/a/%U") ONLY_ACLS OTHER("o", "/a/%U"), BYPASSED },
+	{ GLOBAL SHARE("/a/%U") ONLY_ACLS OTHER("o", "/a/bob"), BYPASSED },
+	{ GLOBAL "\tcotdb:reviewed acls = yes\n" SHARE("/a") ONLY_ACLS OTHER("o", "/a"), BYPASSED },
+	{ GLOBAL ONLY_ACLS SHARE("/a")
+	      OTHER("o", "/a") "\tacl_xattr:security_acl_name = user.acl\n",
+	  "acls-bypassed [s] ignores the ACLs of [o];" BYPASSED },
+	{ GLOBAL ONLY_ACLS SHARE("/a/b") OTHER("o", "/a"), "" },
+	{ GLOBAL SHARE("/a/b") ONLY_ACLS OTHER("o", "/a/bc"), "" },
+	{ GLOBAL SHARE("/a/b") ONLY_ACLS OTHER("o", "/a/%U"), "" },
+	{ GLOBAL SHARE("/a/b") ONLY_ACLS OTHER("o", "/a") "\tavailable = No\n", "" },
+	{ GLOBAL SHARE("/a/b") ONLY_ACLS OTHER("o", "/a") "\tcotdb:reviewed acls = yes\n", "" },
+	{ GLOBAL SHARE("/a/b") ACL_MODULE OTHER("o", "/a"), "" },
 	{ GLOBAL FILEID "\tfileid:algorithm = fsname\n" SHARE("/lv/a"), HINT },
 	{ GLOBAL SHARE("/lv/a") "\tvfs objects = fruit, fileid:x\n", HINT },
 	{ GLOBAL SHARE("/lv"), LACKS },
