@@ -171,15 +171,42 @@ static enum replica_state replicas_of(const struct setup *s, const struct pictur
 	return replicas;
 }
 
+/* What the nodes have, as far as this node's daemon knows; the caller ends it */
+static void picture_take(const struct setup *s, struct picture *picture)
+{
+	struct tool brief = *s->t;
+
+	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
+	picture_make(picture, s->stage == SETUP_DONE ? picture_gather(&brief, false)
+						     : json_object_new_object());
+}
+
+/* A node that ssh reaches has put its own obstacles into the plan */
 void undo_server_warn(struct setup *s)
 {
-	for (size_t i = 0; s->stage == SETUP_DONE && !s->is_cotdb_active && i < s->by_hand.n; i++)
-		if (is_started_elsewhere(s, s->by_hand.text[i]))
+	struct picture picture;
+
+	picture_take(s, &picture);
+	for (size_t i = 0; s->stage == SETUP_DONE && i < s->servers.n; i++) {
+		const char *name = s->servers.text[i], *attribute = attribute_of(s, name);
+
+		if (strcmp(name, s->node) == 0 || texts_have(&s->reached, name) ||
+		    replicas_of(s, &picture, name) == REPLICAS_NEWEST)
+			continue;
+		if (!s->is_cotdb_active && is_started_elsewhere(s, name))
 			texts_add(&s->plan,
 				  "%s: if it was the old server, it keeps the cluster's smb.conf, "
 				  "because this node cannot ask whether it has the latest users. "
 				  "To avoid that, run this command there instead",
-				  s->by_hand.text[i]);
+				  name);
+		else if (s->is_cotdb_active || attribute == NULL || strchr(attribute, '/') == NULL)
+			texts_add(&s->plan,
+				  "%s: if it was the old server, it keeps the cluster's smb.conf, "
+				  "because it may lack the latest users. To avoid that, first let "
+				  "cotdb serve all databases there",
+				  name);
+	}
+	picture_end(&picture);
 }
 
 /* If cotdb is active nowhere, an interrupted --undo may have stopped it, and its attributes stay */
@@ -187,14 +214,11 @@ int undo_server_begin(struct setup *s)
 {
 	enum replica_state *replicas = allocated(calloc(s->servers.n + 1, sizeof(*replicas)));
 	char *theirs = peer_attribute(s);
-	struct tool brief = *s->t;
 	bool is_any_active = false;
 	struct picture picture;
 	int code = 0;
 
-	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
-	picture_make(&picture, s->stage == SETUP_DONE ? picture_gather(&brief, false)
-						      : json_object_new_object());
+	picture_take(s, &picture);
 	for (size_t i = 0; code == 0 && s->stage == SETUP_DONE && i < s->servers.n; i++) {
 		replicas[i] = replicas_of(s, &picture, s->servers.text[i]);
 		is_any_active |= replicas[i] != REPLICAS_IDLE;

@@ -62,7 +62,7 @@ def test_later_changes_stay(cluster):
     # It need not be run on the old server, which copies from its own disk after the cluster is gone
     plan = "\n".join(undo(c, 2)["plan"])
     assert re.search(r'"invalid users" of \[named\].*not carried back.*available = no', plan)
-    assert "[gone] of the old smb.conf is left out" in plan
+    assert "[gone] of the old smb.conf is left out" in plan and "if it was the old server" not in plan
     with single_server(c):
         assert outcomes(c) == wanted and outcome(c, 1, "named", "bert%newer") == "BAD_NETWORK_NAME"
     conf = c.sh(1, "cat /etc/samba/smb.conf")
@@ -97,6 +97,17 @@ def test_an_old_server_that_has_missed_changes(cluster, how):
     c.sh(1, "cp /run/whole /var/lib/cotdb/persistent/passdb.tdb.0 && " + command)
     assert c.sh(1, "pdbedit -L | cut -d: -f1 | sort").split() == ["anna", "bert"]
     assert c.sh(1, "cat /etc/samba/smb.conf") == CONF
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
+def test_an_old_server_that_cannot_be_asked(cluster):
+    c = taken_over(cluster)
+    warning = f"{c.name(1)}: if it was the old server, it keeps the cluster's smb.conf"
+    c.standby(1, at=2, wait=True)
+    assert warning in " ".join(answer(c, 2, "cotdb setup --undo --dry-run")["plan"])
+    c.sandbox("stop", "node1")
+    assert warning in " ".join(answer(c, 2, "cotdb setup --undo --dry-run")["plan"])
 
 
 @pytest.mark.long
