@@ -115,6 +115,18 @@ static bool is_under_way(const struct cib_node *n, const struct cib_primitive *p
 	return false;
 }
 
+/* The actions that depend on a fencing stay in the transition for as long as that fails */
+static bool not_idle(const struct cluster_state *state, const struct cib_primitive *p,
+		     const char *doing, const struct cib_node *n, struct verdict *v)
+{
+	FOR_EACH_ACTION (op, &state->next, "crm_event")
+		if (attr_is(op, "operation", "stonith") && attr_of(op, "on_node") != NULL)
+			return not_yet(
+			    v, "%s is not fenced yet (see cotdb health), and %s is %s on %s",
+			    attr_of(op, "on_node"), p->id, doing, n->name);
+	return not_yet(v, "%s is %s on %s", p->id, doing, n->name);
+}
+
 bool is_idle(const struct cluster_state *state, const struct cib_node *node, struct verdict *v)
 {
 	FOR_EACH_PRIMITIVE (p, state->cib) {
@@ -124,11 +136,11 @@ bool is_idle(const struct cluster_state *state, const struct cib_node *node, str
 			if (node != NULL && n != node)
 				continue;
 			if (transition_has(&state->next, "stop", p->id, n->name))
-				return not_yet(v, "%s is stopping on %s", p->id, n->name);
+				return not_idle(state, p, "stopping", n, v);
 			if (transition_has(&state->next, "start", p->id, n->name))
-				return not_yet(v, "%s is starting on %s", p->id, n->name);
+				return not_idle(state, p, "starting", n, v);
 			if (is_under_way(n, p))
-				return not_yet(v, "%s is in transition on %s", p->id, n->name);
+				return not_idle(state, p, "in transition", n, v);
 		}
 	}
 	return true;

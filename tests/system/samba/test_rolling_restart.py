@@ -258,6 +258,18 @@ def test_guards(cluster):
 
 @pytest.mark.long
 @pytest.mark.seconds(600)
+def test_a_failed_fencing_is_named(cluster):
+    c = cluster(3, *OPTIONS)
+    lost = next(k for k, count in enumerate(spread(c), 1) if count)
+    k = lost % 3 + 1
+    c.sandbox("fencing", "fails")
+    c.kill(lost, hold=True)
+    c.wait("health knows", lambda: "fencing-failed" in health_problems(c, k), 60, 1)
+    assert f"{c.name(lost)} is not fenced yet" in refusal(c, k, "rolling-restart --yes --timeout 10s", 4)
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
 def test_other_services(cluster):
     """Release 0.4's rule for the service addresses also matches another service's. One that needs smbd has to move."""
     c = cluster(2, *OPTIONS)
