@@ -86,7 +86,7 @@ There is no systemd in a node, but `systemctl start|stop corosync|pacemaker` doe
 
 /clusterfs is one directory shared by all nodes, and Samba's shares are in it. With --samba a Filesystem
 resource of Pacemaker mounts it, as in a real cluster: device=/run/clusterfs, fstype=none,
-options=bind. With --bare that is yours to configure, and /clusterfs is empty until then.
+options=bind. With --samba and --bare that is yours to configure, and /clusterfs is empty until then.
 
 With --filesystem, /clusterfs is the GlusterFS volume or the CephFS named "files", and the directory of --fs
 holds its servers' data. Servers and mounts come back when their machine boots. GlusterFS has a brick on

@@ -267,7 +267,9 @@ static void server_take(struct setup *s, const char *path)
 		if (is_member(s) || s->takeover.needs_winbindd)
 			takeover_idmap_check(s);
 	}
-	texts_add(&s->notes, "All nodes need the other files and programs that settings name.");
+	texts_add(&s->notes,
+		  "If a setting names a file or program that is not in the plan, such as "
+		  "a script, make sure that all nodes have it.");
 }
 
 void takeover_read(struct setup *s)
