@@ -62,6 +62,9 @@ static void check_readable(struct sim *s, const struct vengine *e)
 {
 	const uint32_t commit = e->replica.readable.commit;
 
+	/* It was unfenced while it was cut off, and cannot know that the others have finished its commit (transactions.md) */
+	if (e->is_taken_over && s->coordinator[commit % SIM_COMMITS] == e)
+		return;
 	if (commit != 0 && e->replica.checked_generation > e->replica.readable.generation &&
 	    !s->has_histories && !s->is_forked && !s->has_rolled_back &&
 	    !vpfile_has(&e->node->pfile, commit, e->replica.readable.n))
@@ -273,6 +276,7 @@ static void vcommitter_begin(struct sim *s, struct vcommitter *c)
 		return;
 	}
 	c->commit = ++s->next_commit;
+	s->coordinator[c->commit % SIM_COMMITS] = c->e;
 	c->is_whole = (random_next(&s->restores) % 10 == 0 && vreplica_is_served(c->e)) ||
 		      vreplica_is_given_up(s, c->e);
 	s->is_conflicting[c->commit % SIM_COMMITS] =

@@ -247,6 +247,7 @@ struct sim {
 	uint64_t late_write_noticed_us;	  /* by then the leader has read the witness again */
 	struct core_content given_up;	  /* a floor, until the witness has another */
 	bool is_conflicting[SIM_COMMITS]; /* by the number of the commit */
+	const struct vengine *coordinator[SIM_COMMITS];
 	uint32_t losses_accepted;
 	bool accepts_losses;  /* the option accept_loss */
 	bool has_put_back;    /* some disk, to a snapshot */
