@@ -21,3 +21,23 @@ link_socket() {
 	said=$("$COTDB" ${OCF_RESKEY_run_dir:+--run-dir="$OCF_RESKEY_run_dir"} --timeout=500ms supervisor link -- "$built") ||
 		ocf_log warn "Samba and ctdb may not find cotdbd at $built: $said"
 }
+
+# action_end ACTION CODE: exits. Pacemaker starts the recurring monitor anew after a start, a reload, and the probe of a
+# cleanup. If its first result is degraded, it stays pending, so that crm_resource --wait of Pacemaker 3 never ends. So
+# that result becomes a success, and the next monitor reports the fault.
+action_end() {
+	monitor_is_new="$HA_RSCTMP/cotdb-${OCF_RESOURCE_INSTANCE-}.new-monitor"
+	action=$1
+	! ocf_is_probe || action=probe
+	case $action:$2 in
+	start:"$OCF_SUCCESS" | reload-agent:"$OCF_SUCCESS" | probe:"$OCF_RUNNING_DEGRADED")
+		mkdir -p "$HA_RSCTMP" && touch "$monitor_is_new"
+		;;
+	monitor:* | stop:*)
+		if [ -e "$monitor_is_new" ] && rm -f "$monitor_is_new" && [ "$2" -eq "$OCF_RUNNING_DEGRADED" ]; then
+			exit "$OCF_SUCCESS"
+		fi
+		;;
+	esac
+	exit "$2"
+}
