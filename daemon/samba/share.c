@@ -38,6 +38,20 @@ bool share_is_writable(const struct smb_conf *conf, size_t section)
 	       smb_conf_text(conf, section, "write list", "")[0] != '\0';
 }
 
+bool share_turns_on(const struct smb_conf *conf, size_t section, const char *name)
+{
+	return smb_section_text(&conf->sections[section], name) != NULL &&
+	       smb_conf_bool(conf, section, name, false);
+}
+
+/* connect_acl_xattr() */
+const char *share_acl_attribute(const struct smb_conf *conf, size_t section)
+{
+	if (!smb_list_has(smb_conf_text(conf, section, "vfs objects", ""), "acl_xattr"))
+		return NULL;
+	return smb_conf_text(conf, section, "acl_xattr:security_acl_name", "security.NTACL");
+}
+
 /* ---- the path ---- */
 
 /* Quotes stay if there are more of them inside (loadparm_s3_global_substitution_fn()) */

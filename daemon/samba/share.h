@@ -27,6 +27,10 @@ const char *share_reach_name(enum share_reach reach);
 /* Whether clients can connect to that section for files */
 bool share_has_files(const struct smb_conf *conf, size_t section);
 bool share_is_writable(const struct smb_conf *conf, size_t section);
+/* Whether the share's own section turns that setting on; one in [global] does not count */
+bool share_turns_on(const struct smb_conf *conf, size_t section, const char *name);
+/* The extended attribute in which acl_xattr stores the share's ACLs, lent from conf; NULL: it lacks that module */
+const char *share_acl_attribute(const struct smb_conf *conf, size_t section);
 /* Sets path to the share's absolute but unresolved path, or to "" */
 enum share_reach share_path(const struct smb_conf *conf, size_t section, char path[PATH_MAX]);
 /* What follows the user's home directory in the share's path, lent from conf; NULL: the path does not begin with one */

@@ -78,14 +78,14 @@ static bool users_own(const struct search *s, const struct stat *st)
 /* The rights that some user may have, as bits of S_IRWXO. With an ACL, the group's bits are the mask of its entries. */
 static mode_t users_rights(const struct search *s, const char *path, const struct stat *st)
 {
+	const char *acl_attribute = share_acl_attribute(s->conf, s->section);
 	mode_t rights = users_own(s, st) ? S_IRWXO : st->st_mode;
 
 	if (st->st_gid != 0 || strstr(setting(s, "force group"), "root") != NULL ||
 	    getxattr(path, "system.posix_acl_access", NULL, 0) > 0)
 		rights |= st->st_mode >> 3;
 	/* smbd deletes as root what a Windows ACL lets a user delete (acl_common_remove_object()) */
-	if (smb_list_has(setting(s, "vfs objects"), "acl_xattr") &&
-	    getxattr(path, "security.NTACL", NULL, 0) > 0)
+	if (acl_attribute != NULL && getxattr(path, acl_attribute, NULL, 0) > 0)
 		rights |= S_IWOTH;
 	return rights & S_IRWXO;
 }

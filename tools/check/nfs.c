@@ -166,8 +166,8 @@ static void share_judge(const struct search *s, const struct mounts *mounts, siz
 	const bool has_oplocks = smb_conf_bool(s->conf, section, "oplocks", true);
 	const bool has_posix = smb_conf_bool(s->conf, section, "posix locking", true);
 	const bool hides_locks = has_oplocks || !has_posix;
-	const bool needs_acls =
-	    share_relies_on_acls(s->conf, section) && !share_acls_are_reviewed(s->conf, section);
+	const bool needs_acls = share_relies_on_acls(s->conf, section) &&
+				!share_turns_on(s->conf, section, REVIEWED_ACLS);
 	char *place = share_has_files(s->conf, section) && (hides_locks || needs_acls)
 			  ? share_place(mounts, s->conf, section)
 			  : NULL;

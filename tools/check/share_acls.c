@@ -23,15 +23,8 @@ struct place {
 
 bool share_relies_on_acls(const struct smb_conf *conf, size_t section)
 {
-	return smb_list_has(smb_conf_text(conf, section, "vfs objects", ""), "acl_xattr") &&
+	return share_acl_attribute(conf, section) != NULL &&
 	       smb_conf_bool(conf, section, "acl_xattr:ignore system acls", false);
-}
-
-/* In [global], the setting would also cover every share that is yet to be made */
-bool share_acls_are_reviewed(const struct smb_conf *conf, size_t section)
-{
-	return smb_section_text(&conf->sections[section], REVIEWED " acls") != NULL &&
-	       smb_conf_bool(conf, section, REVIEWED " acls", false);
 }
 
 /* False: the share serves no known directory. Borrows `resolved`. */
@@ -46,8 +39,7 @@ static bool place_find(const struct smb_conf *conf, const struct mounts *mounts,
 	mounts_resolve(mounts, path, resolved);
 	*place = (struct place){ section, resolved, reach == SHARE_WHOLE, "" };
 	if (share_relies_on_acls(conf, section))
-		place->attribute =
-		    smb_conf_text(conf, section, "acl_xattr:security_acl_name", "security.NTACL");
+		place->attribute = share_acl_attribute(conf, section);
 	return resolved[0] != '\0';
 }
 
@@ -77,7 +69,7 @@ size_t *share_acls_find_bypassed(const struct smb_conf *conf, const struct mount
 	}
 	for (size_t i = 1; is_ok && n > 0 && i < conf->n_sections; i++) {
 		if ((has_one_attribute && share_relies_on_acls(conf, i)) ||
-		    share_acls_are_reviewed(conf, i) ||
+		    share_turns_on(conf, i, REVIEWED_ACLS) ||
 		    !place_find(conf, mounts, i, resolved, &place))
 			continue;
 		for (const struct place *p = guarded; p < guarded + n && bypassed[i] == 0; p++)

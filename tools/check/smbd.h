@@ -13,8 +13,10 @@ struct mounts;
 /* The setting that is "no" for local opens */
 #define CLUSTERED_OPENS "ctdb:smbXsrv_open_global.tdb"
 #define MULTICHANNEL	"server multi channel support"
-/* The setting with which the admin ends a finding about the old server */
-#define REVIEWED "cotdb:reviewed"
+/* The settings with which the admin ends a finding about the old server, and acls-bypassed. They count only in a
+ * share's own section: in [global] they would also cover every share that is yet to be made. */
+#define REVIEWED      "cotdb:reviewed"
+#define REVIEWED_ACLS REVIEWED " acls"
 
 #define CHECK_SAMBA_MS 10000U /* testparm waits for the daemon if it reads the registry */
 
@@ -55,8 +57,6 @@ void check_shares(const struct smb_conf *conf, const char *mounts_path, const ch
 size_t *share_acls_find_bypassed(const struct smb_conf *conf, const struct mounts *mounts);
 /* Whether only Windows ACLs protect that share's files */
 bool share_relies_on_acls(const struct smb_conf *conf, size_t section);
-/* Whether the admin has ended that share's finding acls-bypassed */
-bool share_acls_are_reviewed(const struct smb_conf *conf, size_t section);
 
 /* share_mounts.c: whether that smbd is tied to the resources that mount its shares */
 void check_share_mounts(const struct cib *cib, const struct cib_primitive *smbd,

@@ -28,13 +28,6 @@ struct review {
 	struct cib_findings *f;
 };
 
-/* A share's own setting counts, not that of [global] */
-static bool is_reviewed(const struct smb_conf *now, size_t section)
-{
-	return smb_section_text(&now->sections[section], REVIEWED) != NULL &&
-	       smb_conf_bool(now, section, REVIEWED, false);
-}
-
 /* Returns whether the old smb.conf was read, and adds a finding if not. The finding omits c->failure, which may quote a
  * setting with a secret. */
 static bool old_conf_read(const struct review *r, enum samba_detail detail, struct samba_config *c)
@@ -84,7 +77,8 @@ static bool has_write_list(const struct smb_conf *conf, size_t section)
 static bool is_suspect(const struct smb_conf *now, size_t section)
 {
 	return share_has_files(now, section) && has_write_list(now, section) &&
-	       !smb_conf_bool(now, section, "read only", true) && !is_reviewed(now, section);
+	       !smb_conf_bool(now, section, "read only", true) &&
+	       !share_turns_on(now, section, REVIEWED);
 }
 
 static void write_list_check(const struct review *r, size_t section)
@@ -118,7 +112,7 @@ static void loss_add(const struct review *r, const char *section, const char *na
 {
 	const size_t now = samba_section_find(r->now, section);
 
-	if (is_reviewed(r->now, now))
+	if (share_turns_on(r->now, now, REVIEWED))
 		return;
 	cib_findings_add(r->f, CIB_RULE_RESTRICTION_LOST, r->nodeid, "[%.80s] had '%s = %.120s'",
 			 section, name, value);

@@ -18,24 +18,23 @@
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
+#include "daemon/samba/share.h"
 #include "lib/monotonic.h"
 #include "tools/common/run.h"
 
 #define MOST_ENTRIES 200U   /* that are read in each share */
 #define LIMIT_MS     10000U /* for all shares */
 
-/* connect_acl_xattr() and nfs4acl_connect(). NULL: the share stores no ACLs in an attribute. */
+/* nfs4acl_connect(). NULL: the share stores no ACLs in an attribute. */
 static const char *attribute_name(const struct smb_conf *conf, size_t section)
 {
 	const char *modules = smb_conf_text(conf, section, "vfs objects", "");
 	const char *encoding = smb_conf_text(conf, section, "nfs4acl_xattr:encoding", "ndr");
+	const char *of_windows = share_acl_attribute(conf, section);
 	const char *usual = "security.nfs4acl_ndr";
 
-	if (smb_list_has(modules, "acl_xattr"))
-		return smb_conf_text(conf, section, "acl_xattr:security_acl_name",
-				     "security.NTACL");
-	if (!smb_list_has(modules, "nfs4acl_xattr"))
-		return NULL;
+	if (of_windows != NULL || !smb_list_has(modules, "nfs4acl_xattr"))
+		return of_windows;
 	if (strcasecmp(encoding, "xdr") == 0)
 		usual = "security.nfs4acl_xdr";
 	else if (strcasecmp(encoding, "nfs") == 0)

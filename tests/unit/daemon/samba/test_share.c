@@ -41,6 +41,21 @@ static void conf_of(const char *share, struct smb_conf *conf)
 	assert_int_equal(smb_conf_parse(text, conf), 0);
 }
 
+static void test_acl_attribute(void **state)
+{
+	struct smb_conf conf;
+
+	(void)state;
+	conf_of(
+	    "vfs objects = acl_xattr\n[usual]\n[named]\nacl_xattr:security_acl_name = user.acl\n"
+	    "[without]\nvfs objects = fileid\nacl_xattr:security_acl_name = user.acl",
+	    &conf);
+	assert_string_equal(share_acl_attribute(&conf, 1), "security.NTACL");
+	assert_string_equal(share_acl_attribute(&conf, 2), "user.acl");
+	assert_null(share_acl_attribute(&conf, 3));
+	smb_conf_free(&conf);
+}
+
 static void test_paths(void **state)
 {
 	static const struct {
@@ -193,11 +208,11 @@ static int end(void **state)
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = { cmocka_unit_test(test_paths),
-					    cmocka_unit_test(test_links),
-					    cmocka_unit_test(test_device_ids),
-					    cmocka_unit_test(test_included_files),
-					    cmocka_unit_test(test_failure_of_testparm) };
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(test_paths),	       cmocka_unit_test(test_acl_attribute),
+		cmocka_unit_test(test_links),	       cmocka_unit_test(test_device_ids),
+		cmocka_unit_test(test_included_files), cmocka_unit_test(test_failure_of_testparm)
+	};
 
 	return cmocka_run_group_tests(tests, begin, end);
 }
