@@ -120,6 +120,8 @@ static int values_read(struct setup *s, const char *option,
 			continue;
 		value = word[len] == '=' ? word + len + 1 : words->word[++i];
 		fault = add(s, value);
+		if (fault != NULL && fault[0] == '\'') /* it quotes the wrong part itself */
+			return tool_fail(s->t, TOOL_EXIT_USAGE, "%s: %s", option, fault);
 		if (fault != NULL)
 			return tool_fail(s->t, TOOL_EXIT_USAGE, "%s '%.200s': %s", option, value,
 					 fault);
