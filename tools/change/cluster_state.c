@@ -151,15 +151,9 @@ bool is_idle(const struct cluster_state *state, const struct cib_node *node, str
 const struct picture *cluster_state_picture(struct operation *o)
 {
 	struct cluster_state *state = &o->state;
-	struct tool brief = *o->t;
-	json *facts;
 
-	if (state->picture.facts != NULL)
-		return &state->picture;
-	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
-	facts = picture_gather(&brief, false);
-	json_object_object_add(facts, "pacemaker", facts_of_pacemaker(state->cib));
-	picture_make(&state->picture, facts);
+	if (state->picture.facts == NULL)
+		picture_take(&state->picture, o->t, facts_of_pacemaker(state->cib));
 	return &state->picture;
 }
 

@@ -26,6 +26,7 @@
 #include "tools/common/text_list.h"
 
 #define LARGE_FILE_BYTES (16U << 20)
+#define TAKE_MS		 5000U /* for the daemons to answer a command that asks again and again */
 
 /* ---- the sources, each in its own process ---- */
 
@@ -231,6 +232,18 @@ json *picture_gather(const struct tool *t, bool asks_pacemaker)
 	if (asks_pacemaker)
 		source_end(&pacemaker, t, facts, "pacemaker_error");
 	return facts;
+}
+
+void picture_take(struct picture *p, const struct tool *t, json *pacemaker)
+{
+	struct tool brief = *t;
+	json *facts;
+
+	brief.deadline_ms = monotonic_ms() + TAKE_MS;
+	facts = picture_gather(&brief, false);
+	if (pacemaker != NULL)
+		json_object_object_add(facts, "pacemaker", pacemaker);
+	picture_make(p, facts);
 }
 
 json *facts_gather(const struct tool *t)

@@ -14,7 +14,6 @@
 #include "lib/status/field.h"
 
 #define STALLED_MS 3000U  /* shorter stalls happen in a healthy cluster under load */
-#define PICTURE_MS 5000U  /* for the daemons to answer a command that asks again and again */
 #define RETEST_MS  20000U /* after a change or an error, a node has new results within this time */
 
 /* In the first four states a node serves; in the next two it has clients, which wait */
@@ -79,6 +78,9 @@ struct picture {
 /* gather.c: the facts that a picture needs, until t's deadline; the caller's to put. A caller that has the CIB adds
  * "pacemaker" itself. */
 json *picture_gather(const struct tool *t, bool asks_pacemaker);
+/* Makes a picture of what the daemons answer within a few seconds, whatever t's deadline. Takes `pacemaker`, which is
+ * facts_of_pacemaker() or NULL. The caller ends *p with picture_end(). */
+void picture_take(struct picture *p, const struct tool *t, json *pacemaker);
 /* Takes the facts, which may be anything. The caller ends *p with picture_end(). */
 void picture_make(struct picture *p, json *facts);
 void picture_end(struct picture *p);

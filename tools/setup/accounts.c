@@ -266,12 +266,10 @@ static void node_compare(const struct setup *s, const struct node *first, const 
 static struct round round_make(const struct setup *s, json *scope)
 {
 	struct round r = { .awaited = NULL };
-	struct tool brief = *s->t;
 	const struct node *first;
 	struct picture picture;
 
-	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
-	picture_make(&picture, picture_gather(&brief, false));
+	picture_take(&picture, s->t, NULL);
 	first = accounts_reference(picture.nodes, picture.nodes_n);
 	FOR_EACH_NODE (n, &picture) {
 		account_scope_merge(scope, field(n->serving, "scope"));

@@ -16,7 +16,6 @@
 #include <errno.h>
 #include <stdlib.h>
 #include "daemon/samba/share.h"
-#include "lib/monotonic.h"
 #include "tools/common/run.h"
 #include "tools/picture/picture.h"
 
@@ -41,11 +40,9 @@ static void elsewhere_add(struct known_mounts *known, json *list)
 
 static void nodes_ask(const struct setup *s, struct known_mounts *known)
 {
-	struct tool brief = *s->t;
 	struct picture picture;
 
-	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
-	picture_make(&picture, picture_gather(&brief, false));
+	picture_take(&picture, s->t, NULL);
 	known->is_partial = picture.inside == NULL;
 	FOR_EACH_NODE (n, &picture) {
 		if (n->is_self || !node_has_clients(n) || field_is(n->serving, "smbd", "stopped") ||

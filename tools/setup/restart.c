@@ -3,17 +3,14 @@
 #include "config.h"
 #include "setup.h"
 
-#include "lib/monotonic.h"
 #include "tools/picture/picture.h"
 
 /* The restart would put a waiting update of Samba into effect, without the precautions of rolling-restart */
 static void updates_refuse(struct setup *s)
 {
-	struct tool brief = *s->t;
 	struct picture picture;
 
-	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
-	picture_make(&picture, picture_gather(&brief, false));
+	picture_take(&picture, s->t, NULL);
 	FOR_EACH_NODE (n, &picture)
 		if (field_bool(n->serving, "samba.is_replaced", false))
 			setup_refuse(s,

@@ -23,7 +23,6 @@
 #include <unistd.h>
 #include "daemon/common/options.h"
 #include "lib/jenkins.h"
-#include "lib/monotonic.h"
 #include "lib/shell_word.h"
 #include "tools/picture/picture.h"
 #include "tools/smb_conf/obstacles.h"
@@ -171,23 +170,15 @@ static enum replica_state replicas_of(const struct setup *s, const struct pictur
 	return replicas;
 }
 
-/* What the nodes have, as far as this node's daemon knows; the caller ends it */
-static void picture_take(const struct setup *s, struct picture *picture)
-{
-	struct tool brief = *s->t;
-
-	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
-	picture_make(picture, s->stage == SETUP_DONE ? picture_gather(&brief, false)
-						     : json_object_new_object());
-}
-
 /* A node that ssh reaches has put its own obstacles into the plan */
 void undo_server_warn(struct setup *s)
 {
 	struct picture picture;
 
-	picture_take(s, &picture);
-	for (size_t i = 0; s->stage == SETUP_DONE && i < s->servers.n; i++) {
+	if (s->stage != SETUP_DONE)
+		return;
+	picture_take(&picture, s->t, NULL);
+	for (size_t i = 0; i < s->servers.n; i++) {
 		const char *name = s->servers.text[i], *attribute = attribute_of(s, name);
 
 		if (strcmp(name, s->node) == 0 || texts_have(&s->reached, name) ||
@@ -218,7 +209,10 @@ int undo_server_begin(struct setup *s)
 	struct picture picture;
 	int code = 0;
 
-	picture_take(s, &picture);
+	if (s->stage == SETUP_DONE)
+		picture_take(&picture, s->t, NULL);
+	else
+		picture_make(&picture, json_object_new_object());
 	for (size_t i = 0; code == 0 && s->stage == SETUP_DONE && i < s->servers.n; i++) {
 		replicas[i] = replicas_of(s, &picture, s->servers.text[i]);
 		is_any_active |= replicas[i] != REPLICAS_IDLE;

@@ -5,7 +5,6 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "lib/monotonic.h"
 #include "tools/picture/pacemaker.h"
 #include "tools/picture/picture.h"
 
@@ -88,14 +87,9 @@ static void cotdb_count(const struct setup *s, const struct cib *cib, const void
 static void servers_count(const struct setup *s, const struct cib *cib,
 			  const struct cib_primitive *smbd, struct tally *y)
 {
-	struct tool brief = *s->t;
 	struct picture picture;
-	json *facts;
 
-	brief.deadline_ms = monotonic_ms() + PICTURE_MS;
-	facts = picture_gather(&brief, false);
-	json_object_object_add(facts, "pacemaker", facts_of_pacemaker(cib));
-	picture_make(&picture, facts);
+	picture_take(&picture, s->t, facts_of_pacemaker(cib));
 	FOR_EACH_NODE (n, &picture) {
 		char *what;
 
