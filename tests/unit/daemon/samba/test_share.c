@@ -46,10 +46,10 @@ static void test_acl_attribute(void **state)
 	struct smb_conf conf;
 
 	(void)state;
-	conf_of(
-	    "vfs objects = acl_xattr\n[usual]\n[named]\nacl_xattr:security_acl_name = user.acl\n"
-	    "[without]\nvfs objects = fileid\nacl_xattr:security_acl_name = user.acl",
-	    &conf);
+	conf_of("\tvfs objects = acl_xattr\n[usual]\n[named]\n\tacl_xattr:security_acl_name = "
+		"user.acl\n"
+		"[without]\n\tvfs objects = fileid\n\tacl_xattr:security_acl_name = user.acl",
+		&conf);
 	assert_string_equal(share_acl_attribute(&conf, 1), "security.NTACL");
 	assert_string_equal(share_acl_attribute(&conf, 2), "user.acl");
 	assert_null(share_acl_attribute(&conf, 3));
