@@ -63,7 +63,8 @@ static void check_readable(struct sim *s, const struct vengine *e)
 	const uint32_t commit = e->replica.readable.commit;
 
 	/* It was unfenced while it was cut off, and cannot know that the others have finished its commit (transactions.md) */
-	if (e->is_taken_over && s->coordinator[commit % SIM_COMMITS] == e)
+	if (e->is_taken_over && s->coordinator[commit % SIM_COMMITS] == e &&
+	    !s->was_told[commit % SIM_COMMITS])
 		return;
 	if (commit != 0 && e->replica.checked_generation > e->replica.readable.generation &&
 	    !s->has_histories && !s->is_forked && !s->has_rolled_back &&
