@@ -30,7 +30,7 @@ action_end() {
 	action=$1
 	! ocf_is_probe || action=probe
 	case $action:$2 in
-	start:"$OCF_SUCCESS" | reload-agent:"$OCF_SUCCESS" | probe:"$OCF_RUNNING_DEGRADED")
+	start:"$OCF_SUCCESS" | reload-agent:"$OCF_SUCCESS" | probe:"$OCF_SUCCESS" | probe:"$OCF_RUNNING_DEGRADED")
 		mkdir -p "$HA_RSCTMP" && touch "$monitor_is_new"
 		;;
 	monitor:* | stop:*)

@@ -167,7 +167,7 @@ static bool is_listening(const char *address)
 }
 
 /* Whether its monitor would have shown by now that the start has not worked. watches has the end of that time for each
- * start. The first monitor follows a start at once. */
+ * start. The first monitor follows a start at once. It shows a failure, but is never degraded (agent/common.sh). */
 static bool is_start_proved(const struct cib_follower *one, json *watches)
 {
 	const struct cib_history *h = &one->history;

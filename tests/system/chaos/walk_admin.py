@@ -68,7 +68,8 @@ class Admin(Faults):
         return self.parameter("is-managed=false", daemon.CLONE, "--meta")
 
     def do_reload(self, s):
-        """A parameter that needs no restart, as doc/operations.md has it"""
+        """A parameter that needs no restart, as doc/operations.md has it for Pacemaker 2.1.5. With Pacemaker 3 it
+        restarts cotdb if a cleanup came before."""
         def undo():
             self.configure(FORGET_PROBES)
             take_back()
