@@ -43,6 +43,8 @@ static size_t count(const struct cib_findings *f, enum cib_severity severity)
 
 static void print_text(const struct cib_findings *f, FILE *out)
 {
+	const size_t errors = count(f, CIB_ERROR), warnings = count(f, CIB_WARNING);
+
 	for (size_t i = 0; i < f->n; i++) {
 		const struct cib_rule_row *row = cib_rule_row(f->list[i].rule);
 
@@ -50,9 +52,10 @@ static void print_text(const struct cib_findings *f, FILE *out)
 			   f->list[i].text, row->name);
 		print_line(out, "    %s", cib_finding_cure(&f->list[i]));
 	}
-	if (count(f, CIB_ERROR) + count(f, CIB_WARNING) > 0)
+	if (errors + warnings > 0)
 		help_hint_print(out, cib_rule_row(f->list[0].rule)->name);
-	fprintf(out, "%zu errors, %zu warnings\n", count(f, CIB_ERROR), count(f, CIB_WARNING));
+	fprintf(out, "%zu error%s, %zu warning%s\n", errors, errors == 1 ? "" : "s", warnings,
+		warnings == 1 ? "" : "s");
 }
 
 struct json_object *check_findings_json(const struct cib_findings *f,

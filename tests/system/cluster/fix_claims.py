@@ -44,7 +44,7 @@ TRIALS: list[Trial] = []
 
 def report_parse(kind: str, output: str) -> Report | None:
     """None if the output is no report"""
-    if kind == "check" and re.search(r"(?m)^\d+ errors, \d+ warnings$", output):
+    if kind == "check" and re.search(r"(?m)^\d+ errors?, \d+ warnings?$", output):
         return re.findall(r"(?m) \[([\w-]+)\]\n    (.*)", output)
     findings, name = FIELDS[kind]
     try:

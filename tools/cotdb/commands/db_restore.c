@@ -369,8 +369,8 @@ static void restore_text(const struct restore *r)
 	const char *database = r->source->content.database;
 	const struct plan *p = &r->plan;
 
-	print_line(stdout, "%s: %zu records added, %zu replaced, %zu deleted, on all nodes",
-		   database, p->added, p->replaced, p->deleted);
+	print_line(stdout, "%s: %zu record%s added, %zu replaced, %zu deleted, on all nodes",
+		   database, p->added, p->added == 1 ? "" : "s", p->replaced, p->deleted);
 	if (r->missing_commits > 0)
 		print_line(stdout, "%s: the file lacks %" PRIu64 " later commit%s%s", database,
 			   r->missing_commits, r->missing_commits == 1 ? "" : "s",
