@@ -61,6 +61,7 @@ def check_reloads(c):
         assert statuses("more") == statuses("projects") == {nfs41.OK}
         if wrong == "RW":       # the first mistake: Pacemaker records a monitor's reason only when its code changes
             c.wait("health says so", lambda: "not reloaded: syntax error" in c.run(1, "cotdb health").stdout, 20, 1)
+            assert "pkill -HUP -x ganesha.nfsd" in c.run(1, "cotdb health").stdout
 
     writer = opened(c, FIRST, "projects/after-reload")
     reload(c, exports().replace("10.77.0.0/24", "192.0.2.0/24"))

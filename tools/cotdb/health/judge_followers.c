@@ -9,6 +9,20 @@
 
 #define START_MS 30000U /* for Pacemaker to start one, once its address or cotdb is there */
 
+/* An NFS instance stays degraded for these reasons until the next reload (reload_judge() in agent/nfs_keeper/steps.in) */
+static void reload_explain(const char *why, struct instance *one)
+{
+	if (strstr(why, "not reloaded: ") == why)
+		one->affected = "NFS clients still get the old exports, including any access that "
+				"you meant to remove";
+	else if (strstr(why, " is not served since the reload") != NULL)
+		one->affected = "the NFS clients of that export";
+	else
+		return;
+	one->advice = "correct what cotdb check reports, and then reload again on each node";
+	one->command = "pkill -HUP -x ganesha.nfsd";
+}
+
 static void follower_judge(struct judge *j, json *follower)
 {
 	const enum problem which =
@@ -27,6 +41,8 @@ static void follower_judge(struct judge *j, json *follower)
 		problem_addf(j, which, one, "%s was restarted after a failure: %s", id, why);
 	} else if (field_is(follower, "state", "degraded")) {
 		one.advice = "fix the cause; the next monitor then ends this";
+		if (which == PROBLEM_NFS_DOWN)
+			reload_explain(why, &one);
 		problem_addf(j, which, one, "%s is degraded: %s", id, why);
 	} else if (field_number(follower, "for_ms", START_MS) < START_MS) {
 		note_addf(j, "%s is stopping or starting on %s", id, one.node);
