@@ -4,6 +4,7 @@ import nfs41
 import nfs_cluster
 import page
 import setting_up
+from fix_claims import tries
 from nfs_cluster import EXPORTS, FIRST, SECOND, holder, move, wait_served
 from nfs_users import client, opened
 
@@ -61,7 +62,7 @@ def check_reloads(c):
         assert statuses("more") == statuses("projects") == {nfs41.OK}
         if wrong == "RW":       # the first mistake: Pacemaker records a monitor's reason only when its code changes
             c.wait("health says so", lambda: "not reloaded: syntax error" in c.run(1, "cotdb health").stdout, 20, 1)
-            assert "pkill -HUP -x ganesha.nfsd" in c.run(1, "cotdb health").stdout
+            assert "pkill -HUP -x ganesha.nfsd" in c.run(1, "cotdb health --json").stdout
 
     writer = opened(c, FIRST, "projects/after-reload")
     reload(c, exports().replace("10.77.0.0/24", "192.0.2.0/24"))
@@ -83,6 +84,7 @@ def check_removal(c):
     assert c.fails(1, "pidof ganesha.nfsd") and c.fails(2, "pidof ganesha.nfsd")
 
 
+@tries("pkill -HUP")
 def test_own_blocks(disk, cluster):
     c = cluster(2, *setting_up.OPTIONS, "--fs", disk)
     for k in 1, 2:
