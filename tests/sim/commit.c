@@ -17,7 +17,7 @@
  *     another client, which it would take for its own.
  * So this is I9 too. What was told is forgotten only as doc/limits.md says: when an admin accepts a loss (floors.c),
  * for some disks that are lost or put back (disk.c), and beside an older release, which may begin without any node that
- * has it.
+ * has it, or commit below an absent node's floor.
  * Nor does it count from when a fenced engine goes on without a witness (floors.c, admin.c) until all nodes have met.
  */
 #include <stdlib.h>
@@ -347,8 +347,24 @@ static void told_add(struct sim *s, const struct vengine *e, struct vtold t)
 		s->told[s->told_n++] = t;
 }
 
+/* An older release commits to a replica that lacks an absent node's floor. A later cold start may go back to that floor,
+ * whether or not a client was told of it: doc/upgrades.md, "To 0.3 or earlier". check_stored() still wants a saved file. */
+static bool older_passes_floor(const struct sim *s, const struct vengine *e)
+{
+	for (uint32_t i = 0; i < s->n && sim_is_older(s, e->boot_id); i++)
+		if ((e->nodes & 1U << i) == 0 &&
+		    !version_descends(s, e->node->pfile.version,
+				      version_of_floor(s, &s->node[i].pdisk.floors)))
+			return true;
+	return false;
+}
+
 void vcommit_stored(struct sim *s, const struct vengine *e, uint32_t commit, uint32_t n)
 {
+	if (!s->has_histories && older_passes_floor(s, e)) {
+		s->has_histories = true;
+		s->told_n = 0;
+	}
 	if (s->has_older)
 		return;
 	told_add(s, e, (struct vtold){ commit, n, e->generation, e->activated_at, true, 0 });
