@@ -453,7 +453,7 @@ def _(r):
     """Before any case that changes a link: knet then resets its MTU, and would find the filter's"""
     heals = [r.filter(k, ["INPUT -p udp -m length --length 1401:65535"]) for k in r.everybody()]
     r.c.run(1, "timeout 3 crm_attribute --name note --update $(head -c 3000 /dev/urandom | base64 -w 0)")
-    r.named(2, "corosync-stalled")
+    r.named(2, "corosync-stalled", about=2)     # health reports any node, but status only its own
     assert "corosync delivers no messages" in r.c.run(2, "cotdb status").stdout
     r.diagnose("corosync-stalled", "mtu", then=lambda: [heal() for heal in heals])
 
