@@ -151,11 +151,13 @@ static bool have_changed(json *before, json *now, const char *name)
 /* A directory service announces no change, so only the next comparison finds one */
 static void accounts_schedule(struct watch *w, uint64_t cpu_ms)
 {
+	const bool is_open = field_bool(w->accounts_json, "agreement.is_open", false);
 	uint64_t pause_ms = cache_lag_pause_ms(w);
 
-	if (field_bool(w->accounts_json, "agreement.is_open", false))
-		pause_ms = w->now_ms - w->agreement_ms > FRESH_MS ? AGAIN_TIMES * cpu_ms : 0;
-	else if (first_member(w->cache_clocks) != NULL && AGAIN_TIMES * cpu_ms < pause_ms)
+	if (is_open && w->now_ms - w->agreement_ms <= FRESH_MS)
+		pause_ms = 0;
+	else if ((is_open || first_member(w->cache_clocks) != NULL) &&
+		 AGAIN_TIMES * cpu_ms < pause_ms)
 		pause_ms = AGAIN_TIMES * cpu_ms;
 	if (pause_ms < AGAIN_MS)
 		pause_ms = AGAIN_MS;
