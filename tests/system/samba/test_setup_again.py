@@ -107,7 +107,8 @@ def test_settings_and_constraints_taken_away(cluster):
 @pytest.mark.parametrize("is_pair", [False, True])
 def test_resources_taken_away(cluster, is_pair):
     c = set_up(cluster, is_cloned=False) if is_pair else set_up(cluster)
-    expect_mended(c, delete("p_ip1"))
+    # In a group, the first address would come back as a later one, and those have another failure-timeout
+    expect_mended(c, delete("p_ip2" if is_pair else "p_ip1"))
     expect_mended(c, delete("p_ip2", "p_ip1"))
     expect_mended(c, delete("p_smbd") if is_pair else delete("c_smbd", "p_smbd"), "cotdb setup")
     expect_mended(c, delete("c_cotdb", "p_cotdb"))
