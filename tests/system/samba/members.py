@@ -101,9 +101,11 @@ class Member:
             self.files.append(f"own{number}")
             script.append(f"install -m 600 -o $(wbinfo -S {sid}) /dev/null own{number}" if name in users else
                           f"install -m 060 -g $(wbinfo -Y {sid}) /dev/null own{number}")
-        for number in range(3):
-            denied, *allowed = sample(sorted(sids.values()), 4)
-            entries = f"(D;;{WRITE};;;{denied})" + "".join(f"(A;;{pick((READ, FULL))};;;{sid})" for sid in allowed)
+        acls = [f"(A;;{FULL};;;{sids[users[0]]})"]      # the random ones may let nobody write
+        for _ in range(3):
+            denied, *allowed = sample(list(sids.values()), 4)
+            acls.append(f"(D;;{WRITE};;;{denied})" + "".join(f"(A;;{pick((READ, FULL))};;;{sid})" for sid in allowed))
+        for number, entries in enumerate(acls):
             self.files.append(f"acl{number}")
             script += [f"install -m 666 -o $(wbinfo -S {sids[users[2]]}) /dev/null acl{number}",
                        f"smbcacls -s /dev/null --use-kerberos=off -U '{users[2]}%{PASSWORD}' //10.77.0.1/open "
