@@ -348,7 +348,8 @@ static void told_add(struct sim *s, const struct vengine *e, struct vtold t)
 }
 
 /* An older release commits to a replica that lacks an absent node's floor. A later cold start may go back to that floor,
- * whether or not a client was told of it: doc/upgrades.md, "To 0.3 or earlier". check_stored() still wants a saved file. */
+ * whether or not a client was told of it: doc/upgrades.md, "To 0.3 or earlier". From then on, even without a cold start,
+ * commits only have to stay on some disk: check_stored(). */
 static bool older_passes_floor(const struct sim *s, const struct vengine *e)
 {
 	for (uint32_t i = 0; i < s->n && sim_is_older(s, e->boot_id); i++)
