@@ -68,6 +68,14 @@ def skip(reason):
     sys.exit(77)
 
 
+def controller_was_early() -> bool:
+    """With the sandbox's short dc-deadtime, a node can become DC while its attrd still waits to reach the CIB. The
+    controller of Pacemaker 2.1.5 then exits for good, and the node is fenced."""
+    logs = pathlib.Path(base.SANDBOX).glob("nodes/*/var/log/pacemaker/pacemaker.log")
+    return any(re.search(rb"crit: Could not update attribute #feature-set.*: Connection refused", log.read_bytes())
+               for log in logs)
+
+
 class Cluster:
     def __init__(self, n, *options):
         self.n, self.options = n, [*options]
@@ -79,6 +87,10 @@ class Cluster:
         seconds = 600 if "--filesystem" in self.options else 200
         try:
             say(self.sandbox("up", str(self.n), *self.options, timeout=seconds).strip())
+            if controller_was_early():
+                say("retried: the cluster's start, because Pacemaker's controller was ready before its attrd")
+                self.sandbox("down")
+                say(self.sandbox("up", str(self.n), *self.options, timeout=seconds).strip())
         except base.NotRun as e:
             print(e)
             raise
