@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include "payload.h"
+#include "smbd/probe.h"
 
 int ctdb_address_decode(struct cursor *c, struct ctdb_address *a)
 {
@@ -73,6 +74,15 @@ int ctdb_address_parse(struct ctdb_address *a, const char *text, uint16_t port)
 		return -EINVAL;
 	ctdb_address_normal(a);
 	return 0;
+}
+
+bool ctdb_address_is_probe(const struct ctdb_address *client, const struct ctdb_address *server)
+{
+	struct ctdb_address loopback;
+
+	(void)ctdb_address_parse(&loopback, client->family == AF_INET ? "127.0.0.1" : "::1", 0);
+	return client->port >= SMB_PROBE_PORT_MIN &&
+	       (ctdb_address_same_ip(client, &loopback) || ctdb_address_same_ip(client, server));
 }
 
 int ctdb_address_next(const char **list, struct ctdb_address *a, char word[CTDB_ADDRESS_TEXT_SIZE])

@@ -8,7 +8,8 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <stdio.h>
-#include "protocol.h"
+#include <stdlib.h>
+#include "payload.h"
 
 #define SERVER_ID_BYTES 24U
 
@@ -170,7 +171,7 @@ int samba_ranges_parse(uint32_t flags, struct slice record, struct samba_entries
 /* ---- smbXsrv_session_global.tdb ---- */
 
 /* Reads a string such as "ipv4:192.0.2.1:445" (Samba's tsocket_address_bsd_string()). */
-static bool address_read(struct cursor *in, char address[INET6_ADDRSTRLEN])
+static bool address_read(struct cursor *in, char address[INET6_ADDRSTRLEN], struct ctdb_address *a)
 {
 	const char *text = samba_string_read(in);
 	char version, host[64], *port;
@@ -183,7 +184,8 @@ static bool address_read(struct cursor *in, char address[INET6_ADDRSTRLEN])
 	*port = '\0';
 	family = version == '4' ? AF_INET : AF_INET6;
 	return inet_pton(family, host, &binary) == 1 &&
-	       inet_ntop(family, &binary, address, INET6_ADDRSTRLEN) != NULL;
+	       inet_ntop(family, &binary, address, INET6_ADDRSTRLEN) != NULL &&
+	       ctdb_address_parse(a, host, (uint16_t)strtoul(port + 1, NULL, 10)) == 0;
 }
 
 /* What precedes the channels differs between versions, so they are searched for. Each begins with a server_id, two u64,
@@ -191,11 +193,15 @@ static bool address_read(struct cursor *in, char address[INET6_ADDRSTRLEN])
 bool samba_channel_next(struct cursor *record, struct samba_channel *channel)
 {
 	while (!cursor_skip(record, 4)) {
+		struct ctdb_address server, client;
 		struct cursor in = *record;
 
 		if (process_read(&in, &channel->process) && !cursor_skip(&in, 16) &&
-		    address_read(&in, channel->server) && address_read(&in, channel->client))
+		    address_read(&in, channel->server, &server) &&
+		    address_read(&in, channel->client, &client)) {
+			channel->is_probe = ctdb_address_is_probe(&client, &server);
 			return true;
+		}
 	}
 	return false;
 }

@@ -9,7 +9,7 @@
 #define SMB_PROBE_REQUEST_SIZE 204   /* with the 4 bytes of its length in front */
 #define SMB_PROBE_ANSWER_SIZE  65536 /* a longer one is taken for nonsense */
 /* A node probes itself from the ports from here up, which Linux does not hand out by default (ip_local_port_range).
- * The engine tells probes from clients by that. */
+ * ctdb_address_is_probe() tells probes from clients by that. */
 #define SMB_PROBE_PORT_MIN 65280U
 #define SMB_DIALECT_1	   0x0100U /* any of SMB1 */
 

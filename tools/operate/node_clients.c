@@ -124,7 +124,8 @@ static int locks_note(void *clients, struct slice key, uint32_t flags, struct sl
 	return 0;
 }
 
-/* With --gentle, a client that is not kept may be known only by its session. Otherwise that just adds the addresses. */
+/* With --gentle, a client that is not kept may be known only by its session. Otherwise that just adds the addresses.
+ * The node's own probe logs in every few seconds, and its session lasts for as long as it hangs. */
 static int channels_note(void *clients, struct slice key, uint32_t flags, struct slice data)
 {
 	struct cursor record = cursor_of(data.p, data.len);
@@ -135,7 +136,8 @@ static int channels_note(void *clients, struct slice key, uint32_t flags, struct
 	(void)key;
 	(void)flags;
 	while (samba_channel_next(&record, &channel))
-		if ((client = client_of(c, &channel.process, is_gentle(c->o))) != NULL &&
+		if ((client = client_of(c, &channel.process,
+					is_gentle(c->o) && !channel.is_probe)) != NULL &&
 		    !client->is_kept &&
 		    client->channel.process.unique_id == channel.process.unique_id)
 			client->channel = channel;

@@ -12,7 +12,6 @@
 #include <string.h>
 #include "daemon/engine/addresses/addresses.h"
 #include "daemon/engine/addresses/connections.h"
-#include "lib/smbd/probe.h"
 
 /* A process of smbd serves one client, of a few connections; rpcd_witness has one for each client that wants to be told
  * of moves. The oldest is forgotten. */
@@ -45,17 +44,6 @@ static bool tcp_remove(struct client *cl, const struct ctdb_connection *t)
 	return false;
 }
 
-/* Whether this node tests its own smbd with it */
-static bool tcp_is_probe(const struct ctdb_connection *t)
-{
-	struct ctdb_address loopback;
-
-	return t->src.port >= SMB_PROBE_PORT_MIN &&
-	       ctdb_address_parse(&loopback, t->src.family == AF_INET ? "127.0.0.1" : "::1", 0) ==
-		   0 &&
-	       (ctdb_address_same_ip(&t->src, &loopback) || ctdb_address_same_ip(&t->src, &t->dst));
-}
-
 int32_t control_tcp_client(struct control_request *r, struct control_answer *a)
 {
 	struct ctdb_connection t;
@@ -64,7 +52,7 @@ int32_t control_tcp_client(struct control_request *r, struct control_answer *a)
 
 	if (tcp_decode(r, &t) != 0)
 		return control_refuse(a, "malformed addresses");
-	if (tcp_is_probe(&t))
+	if (ctdb_address_is_probe(&t.src, &t.dst))
 		return 0;
 	tcp_remove(cl, &t);
 	if (cl->tcp_n == TCP_MAX) {

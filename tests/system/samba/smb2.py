@@ -15,15 +15,18 @@ SHARE_ALL, DELETE, DIRECTORY = smb3.SHARE_ALL, 0x10000, 1
 NEW_SOCKETS = "from socket import *; send_fds(socket(fileno=0), [b'.'], [socket().detach() for _ in range({})])"
 
 
+def sockets_made(entry: list[str], n: int) -> list[socket.socket]:
+    """entry: runs a program in the network namespace that they are to belong to"""
+    mine, theirs = socket.socketpair()
+    with mine, theirs:
+        subprocess.run([*entry, sys.executable, "-ESc", NEW_SOCKETS.format(n)], stdin=theirs, check=True, timeout=60)
+        return [socket.socket(fileno=fd) for fd in socket.recv_fds(mine, 1, n)[1]]
+
+
 def sockets_outside(c: Samba, batch: int = 64) -> Iterator[socket.socket]:
     """Endless. Each batch costs a process, which takes longer than a login."""
     while True:
-        mine, theirs = socket.socketpair()
-        with mine, theirs:
-            subprocess.run(c.argv(sys.executable, "-ESc", NEW_SOCKETS.format(batch)), stdin=theirs, check=True,
-                           timeout=60)
-            fds = socket.recv_fds(mine, 1, batch)[1]
-        yield from [socket.socket(fileno=fd) for fd in fds]
+        yield from sockets_made(c.argv(), batch)
 
 
 def socket_outside(c):

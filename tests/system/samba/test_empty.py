@@ -10,13 +10,14 @@ import pytest
 from keeping import IPV4, Holder, begin, kept_on, resets
 from link import where
 from operating import configuration, cotdb, engines, refusal, spread
-from smb import smbd
-from smb2 import DELETE, DIRECTORY, OK, Connection
+from smb import base, smbd
+from smb2 import DELETE, DIRECTORY, OK, Connection, sockets_made
 from test_other_ports import SERVER, from_outside, in_node
 import smb3
 
 SECOND = smbd.ADDRESSES[1]
 DELETE_ON_CLOSE, BATCH = 0x1000, 9
+PROBE_PORT = 65500      # above SMB_PROBE_PORT_MIN of lib/smbd/probe.h
 
 
 def opened(client, name, **how):
@@ -77,12 +78,36 @@ def contended(c, name, *nodes):
         rival.result()
 
 
+def wait_no_user(c):
+    c.wait("the last session has ended", lambda: smbd.USER not in c.sh(1, "smbstatus -b"), 20)
+
+
+def check_own_probe(c):
+    """node1 has no client left. Its probe is logged in only for a moment, unless it hangs; these sessions stay."""
+    def local_client(port):
+        unconnected, = sockets_made(base.enter(c.node(1), []), 1)
+        unconnected.bind(("127.0.0.1", port))
+        return Holder(c, "127.0.0.1", unconnected, has_file=False)
+
+    def still_there(code):
+        return left(cotdb(c, 1, "addresses empty --gentle --grace 1s --yes", code)["emptied"])
+
+    wait_no_user(c)
+    probe = local_client(PROBE_PORT)
+    assert still_there(0) == []
+    user = local_client(0)
+    probe.open()
+    assert still_there(1) == [([], 0, False), ([probe.name], 1, False)]
+    for client in probe, user:
+        client.smb.socket.close()
+
+
 def check_unknown_records(c):
     """node1 has no client left, but a record that it cannot read might show one"""
     def unknown(code):
         return cotdb(c, 1, "addresses empty --gentle --grace 1s --yes", code)["emptied"]["unknown"]
 
-    c.wait("the last session has ended", lambda: smbd.USER not in c.sh(1, "smbstatus -b"), 20)
+    wait_no_user(c)
     assert unknown(0) is None
     for database in "smbXsrv_session_global.tdb", "brlock.tdb", "locking.tdb":       # each is read before the previous
         c.writekey(1, database, "k" * 24, "of a later Samba")
@@ -121,6 +146,7 @@ def test_only_clients_that_lose_nothing_are_ended(cluster):
 
     for client in direct, waiting:
         client.smb.socket.close()
+    check_own_probe(c)
     check_unknown_records(c)
 
 

@@ -241,23 +241,44 @@ static void test_subkeys(void **state)
 	assert_true(samba_subkeys_are_valid(slice_of("\0\0\0", 4)));
 }
 
-static void test_ipv6_channel(void **state)
+static struct samba_channel only_channel(const char *server, const char *client)
 {
 	struct writer w = writer_of(buffer, sizeof(buffer));
-	struct samba_channel channel;
+	struct samba_channel channel, next;
 	struct cursor record;
 
-	(void)state;
 	writer_zero(&w, 100);
 	process_write(&w, 301);
 	writer_zero(&w, 16);
-	string_write(&w, "ipv6:fd77:0::201:445");
-	string_write(&w, "ipv6:fd77::9:50000");
+	string_write(&w, server);
+	string_write(&w, client);
 	record = cursor_of(buffer, w.len);
 	assert_true(samba_channel_next(&record, &channel) && channel.process.pid == 301);
+	assert_false(samba_channel_next(&record, &next));
+	return channel;
+}
+
+static void test_ipv6_channel(void **state)
+{
+	const struct samba_channel channel =
+	    only_channel("ipv6:fd77:0::201:445", "ipv6:fd77::9:50000");
+
+	(void)state;
 	assert_string_equal(channel.server, "fd77::201");
 	assert_string_equal(channel.client, "fd77::9");
-	assert_false(samba_channel_next(&record, &channel));
+}
+
+static void test_channel_of_a_probe(void **state)
+{
+	(void)state;
+	assert_true(only_channel("ipv4:127.0.0.1:445", "ipv4:127.0.0.1:65280").is_probe);
+	assert_true(only_channel("ipv4:192.0.2.1:445", "ipv4:127.0.0.1:65535").is_probe);
+	assert_true(only_channel("ipv4:192.0.2.1:445", "ipv4:192.0.2.1:65280").is_probe);
+	assert_true(only_channel("ipv6:fd77::1:445", "ipv6:::1:65280").is_probe);
+	assert_false(only_channel("ipv4:127.0.0.1:445", "ipv4:127.0.0.1:65279").is_probe);
+	/* Windows and macOS use ports up to 65535 */
+	assert_false(only_channel("ipv4:192.0.2.1:445", "ipv4:192.0.2.9:65280").is_probe);
+	assert_false(only_channel("ipv6:fd77::1:445", "ipv6:fd77::9:65535").is_probe);
 }
 
 static void watch_note(void *seen, struct slice path, const struct samba_process *p,
@@ -319,6 +340,7 @@ int main(void)
 		cmocka_unit_test(test_sessions),
 		cmocka_unit_test(test_subkeys),
 		cmocka_unit_test(test_ipv6_channel),
+		cmocka_unit_test(test_channel_of_a_probe),
 		cmocka_unit_test(test_watches),
 	};
 
