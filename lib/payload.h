@@ -37,7 +37,7 @@ void ctdb_address_normal(struct ctdb_address *a);
 bool ctdb_address_same_ip(const struct ctdb_address *a, const struct ctdb_address *b);
 /* Same family, address and port (never compare the bytes: Samba leaves rubbish in their tail) */
 bool ctdb_address_equal(const struct ctdb_address *a, const struct ctdb_address *b);
-/* Whether a connection from client to server is one with which a node tests its own smbd */
+/* Whether a connection from client to server looks like one with which a node tests its own smbd */
 bool ctdb_address_is_probe(const struct ctdb_address *client, const struct ctdb_address *server);
 
 #define STRUCT(name, bytes)	      struct name {

@@ -41,7 +41,7 @@ bool samba_range_next(struct samba_entries *ranges, struct samba_range *range);
 struct samba_channel {
 	struct samba_process process;
 	char server[INET6_ADDRSTRLEN], client[INET6_ADDRSTRLEN]; /* as inet_ntop() spells them */
-	bool is_probe; /* the node tests its own smbd with it */
+	bool is_probe;						 /* by ctdb_address_is_probe() */
 };
 
 /* 0, or -EBADMSG: the record of smbXsrv_session_global.tdb has a session, but no connection can be found in it */

@@ -18,6 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "lib/payload.h"
 #include "process.h"
 
 #define STATE_ESTABLISHED 0x01U	   /* TCP_ESTABLISHED */
@@ -72,18 +73,40 @@ static bool parse_address(const char *hex, unsigned int port, union listen_addre
 	return true;
 }
 
-/* The next socket in /proc/net/tcp or tcp6; false at the end. The heading is skipped like any other text. */
+static struct ctdb_address address_decoded(const union listen_address *a)
+{
+	struct cursor c = cursor_of(a, sizeof(*a));
+	struct ctdb_address decoded;
+
+	static_assert(sizeof(*a) == ctdb_address_SIZE, "a payload holds the same bytes");
+	(void)ctdb_address_decode(&c, &decoded);
+	ctdb_address_normal(&decoded);
+	return decoded;
+}
+
+static bool is_from_probe(const union listen_address *peer, const union listen_address *at)
+{
+	const struct ctdb_address client = address_decoded(peer), server = address_decoded(at);
+
+	return ctdb_address_is_probe(&client, &server);
+}
+
+/* The next socket in /proc/net/tcp or tcp6; false at the end. The heading is skipped like any other text, and so are
+ * the connections that a server has with this node's probes: one that hangs would look like a client. */
 static bool table_next(FILE *f, struct listen_socket *s, unsigned int *state)
 {
-	char line[512], hex[33];
-	unsigned int port;
+	char line[512], hex[33], peer_hex[33];
+	unsigned int port, peer_port;
+	union listen_address peer;
 
 	*s = (struct listen_socket){ .is_own = false };
 	while (fgets(line, sizeof(line), f) != NULL) {
 		if (sscanf(line,
-			   " %*d: %32[0-9A-Fa-f]:%x %*[0-9A-Fa-f:] %x %*s %*s %*s %*u %*u %" SCNu64,
-			   hex, &port, state, &s->inode) == 4 &&
-		    parse_address(hex, port, &s->at))
+			   " %*d: %32[0-9A-Fa-f]:%x %32[0-9A-Fa-f]:%x %x %*s %*s %*s %*u %*u "
+			   "%" SCNu64,
+			   hex, &port, peer_hex, &peer_port, state, &s->inode) == 6 &&
+		    parse_address(hex, port, &s->at) && parse_address(peer_hex, peer_port, &peer) &&
+		    !is_from_probe(&peer, &s->at))
 			return true;
 	}
 	return false;

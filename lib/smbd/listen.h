@@ -38,7 +38,7 @@ void listen_free(struct listen_list *l);
 
 /* Whether the server listens at this address and port */
 bool listen_is_at(const struct listen_list *l, const union listen_address *a);
-/* Whether the server has accepted a connection that is still established; l: from listen_read() */
+/* Whether the server has accepted a connection that is still established, other than a probe's; l: from listen_read() */
 bool listen_has_clients(const struct listen_list *l);
 
 /* A set of ports. All 0: it is empty */
@@ -58,7 +58,7 @@ static inline bool listen_ports_have(const struct listen_ports *set, uint16_t po
 
 #define LISTEN_USE_MAX 512U
 
-/* The local addresses at which any server has established connections, and how many it has */
+/* The local addresses at which any server has established connections, and how many it has. Probes do not count. */
 struct listen_use {
 	union listen_address at[LISTEN_USE_MAX];
 	size_t connections[LISTEN_USE_MAX];

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <unistd.h>
 #include "lib/smbd/listen.h"
+#include "lib/smbd/smb2.h"
 #include "tests/unit/qemu.h"
 
 enum { OTHERS = 20, MAX = 8 };
@@ -86,10 +87,34 @@ static void test_in_use(void **state)
 	assert_int_equal(connections_at(&at, NULL), 0);
 }
 
+static void test_a_probe_is_no_client(void **state)
+{
+	struct listen_socket listening = { .is_own = true };
+	const struct listen_list l = { .s = &listening, .n = 1 };
+	const struct sockaddr *at = &listening.at.any;
+	const int server = socket_at(3, &listening.at);
+	const socklen_t len = sizeof(listening.at.v4);
+	struct smb_probe outcome;
+
+	(void)state;
+	not_with_qemu("/proc/net/tcp has the addresses in the host's byte order");
+	assert_int_equal(listen(server, 2), 0);
+	assert_true(smb2_open(at, at, len, UINT64_MAX, &outcome) >= 0);
+	assert_true(accept(server, NULL, NULL) >= 0);
+	assert_int_equal(connections_at(&listening.at, NULL), 0);
+	assert_false(listen_has_clients(&l));
+
+	assert_int_equal(connect(socket(AF_INET, SOCK_STREAM, 0), at, len), 0);
+	assert_true(accept(server, NULL, NULL) >= 0);
+	assert_int_equal(connections_at(&listening.at, NULL), 1);
+	assert_true(listen_has_clients(&l));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = { cmocka_unit_test(test_away),
-					    cmocka_unit_test(test_in_use) };
+					    cmocka_unit_test(test_in_use),
+					    cmocka_unit_test(test_a_probe_is_no_client) };
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
