@@ -275,17 +275,17 @@ class Faults:
 
     def help_up(self):
         """What the end of a fault could not do, where its node was off or paused; again and again until all is well"""
+        # corosync may have read the old list on a node that was starting, and exits if that lacks its own node.
+        # The list comes first, because all_up() reboots such a node, which cannot be written to meanwhile.
+        if self.conf:
+            with contextlib.suppress(NotNow):       # later
+                self.write_nodelist()
         self.all_up()
         self.all_online()
         self.all_have_room()
         if base.load_conf()["samba"]:
             with contextlib.suppress(NotNow):
                 self.on_one("timeout 3 crm_resource --cleanup -r p_fs")
-        if self.conf:       # corosync may have read the old list on a node that was starting
-            try:
-                self.write_nodelist()
-            except NotNow:
-                pass    # later
 
     def all_up(self):
         """Reboots the nodes that stay down until an admin comes. Pacemaker ends, with corosync, if it is told of its
