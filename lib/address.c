@@ -80,9 +80,10 @@ bool ctdb_address_is_probe(const struct ctdb_address *client, const struct ctdb_
 {
 	struct ctdb_address loopback;
 
+	if (client->port < SMB_PROBE_PORT_MIN)
+		return false;
 	(void)ctdb_address_parse(&loopback, client->family == AF_INET ? "127.0.0.1" : "::1", 0);
-	return client->port >= SMB_PROBE_PORT_MIN &&
-	       (ctdb_address_same_ip(client, &loopback) || ctdb_address_same_ip(client, server));
+	return ctdb_address_same_ip(client, &loopback) || ctdb_address_same_ip(client, server);
 }
 
 int ctdb_address_next(const char **list, struct ctdb_address *a, char word[CTDB_ADDRESS_TEXT_SIZE])
