@@ -190,6 +190,8 @@ class Lab:
         variables = " ".join(f"{name}={value}" for name, value in PCMK_ENV.items())
         self.spawn(k, "pacemakerd.out", f"{variables} exec pacemakerd")
         self.wait(f"node{k}: Pacemaker runs", lambda: joins() > before, 80)
+        # On a busy host, the fencer of 2.1.5 may give up on the CIB. Fail here, and not at the first fencing.
+        self.wait_sh(k, "the fencer has its device", "stonith_admin --list-registered | grep -qw fencing")
 
     def start(self) -> None:
         at_once(self.power_on, self.numbers)
