@@ -49,12 +49,14 @@ def primitive(name: str, params: dict[str, str], monitor: dict[str, str] | None 
     return words
 
 
+def link_check_off() -> dict[str, str]:
+    """What the example and the manual add to an address, if the IPaddr2 that is installed has that parameter."""
+    return {"check_link_status": "false"} if 'name="check_link_status"' in read(IP_AGENT) else {}
+
+
 def address(name: str, ip: str) -> list[str]:
     """A service address, changed as the example says for the IPaddr2 that is installed."""
-    params = {"ip": ip, "cidr_netmask": "24"}
-    if 'name="check_link_status"' in read(IP_AGENT):
-        params["check_link_status"] = "false"
-    return primitive(name, params)
+    return primitive(name, {"ip": ip, "cidr_netmask": "24", **link_check_off()})
 
 
 def mount(params: dict[str, str]) -> list[list[str]]:

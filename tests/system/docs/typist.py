@@ -16,6 +16,7 @@ import page                                                                     
 from smb import Samba, smbd                                                     # noqa: E402
 from life import Life                                                           # noqa: E402
 from harness import base, expect, expect_equal, say                             # noqa: E402
+import example                                                                  # noqa: E402
 
 HOSTS = ["fs1", "fs2", "fs3"]
 NETWORK = "192.0.2.", "10.77.0."        # of the pages, and the sandbox's
@@ -156,6 +157,11 @@ def edit_nodelist(c, host):
     base.write(path, re.sub("two_node: .", f"two_node: {int(text.count('ring0_addr') == 2)}", text))
 
 
+def for_installed_agent(text):
+    """Adds to each address what the pages say for the IPaddr2 that is installed."""
+    return text.replace("nic=eth0", "nic=eth0" + "".join(f" {k}={v}" for k, v in example.link_check_off().items()))
+
+
 def change_example(c, host, name):
     """As the example says for a filesystem without DLM, which a sandbox cannot have: its nodes share a directory."""
     path = c.path(host, "/tmp/" + name)
@@ -167,7 +173,7 @@ def change_example(c, host, name):
                       f"device={smbd.STORE} directory=/clusterfs fstype=none options=bind")):
         expect(old in text, f"the example has {old.splitlines()[0]}")
         text = text.replace(old, new)
-    base.write(path, text.replace(*NETWORK))
+    base.write(path, for_installed_agent(text).replace(*NETWORK))
 
 
 def set_up(c, host, arguments):
