@@ -12,8 +12,7 @@ pytestmark = pytest.mark.long
 
 def test_node_that_starts_with_a_list_that_lacks_it(cluster):
     def has_given_up():
-        with open(base.folder(2) + "/var/log/corosync/corosync.log") as log:
-            return "No valid name found for local host" in log.read()
+        return "No valid name found for local host" in base.read(base.folder(2) + "/var/log/corosync/corosync.log")
 
     c = cluster(3)
     faults = Faults(c, {}, say)
