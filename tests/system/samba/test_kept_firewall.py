@@ -129,7 +129,7 @@ def test_includes(cluster):
 def ufw(c):
     """Debian's, in this node only. Returns the commands that turn it on, and that add the page's rule."""
     build.packages("apt")
-    root = qemu.unpacked(["ufw"])
+    root = qemu.programs(["ufw"])
     c.sh(1, f"cp -r {root}/etc {root}/usr / && cp /usr/share/ufw/ufw.conf /usr/share/ufw/iptables/*.rules /etc/ufw")
     allow = "".join(f"ufw allow from {source}; " for source in (c.address(2), "any to any port 445 proto tcp"))
     return (f"set -e; {allow} ufw --force enable",

@@ -38,7 +38,7 @@ class Site(vmlab.Lab):
         vmlab.files_write(self.directory + "/files", self.numbers)
         made = machines.Machines(self.directory, {k: machines.disk_formatted() for k in (*self.numbers, *CLIENTS)},
                                  machines.HERE + "/guest/init", [],
-                                 layers=[self.directory + "/files", qemu.unpacked(vmlab.PACKAGES)])
+                                 layers=[self.directory + "/files", qemu.programs(vmlab.PACKAGES)])
         made.disks[2][:2] = made.disks[2][1::-1]
         return made
 

@@ -96,6 +96,16 @@ def unpacked(packages: Sequence[str], finish: Callable[[str], None] = lambda roo
     return directory
 
 
+def programs(packages: Sequence[str]) -> str:
+    """Like unpacked(), for programs that use the host's libraries. The archive's program may need a newer library than
+    the host has, so the directory also gets what apt would upgrade to install it."""
+    def upgrades_add(root: str) -> None:
+        plan = output("apt-get", "--simulate", "--no-install-recommends", "install", *packages)
+        if upgrades := re.findall(r"^Inst (\S+) \[", plan, re.M):      # the installed version is in brackets
+            unpack(upgrades, root)
+    return unpacked(packages, upgrades_add, "with upgrades")
+
+
 def boot_files_make(root: str) -> None:
     # QEMU starts an uncompressed kernel by its PVH entry point; an emulated processor needs seconds to unpack one
     image, = glob.glob(root + "/boot/vmlinuz-*")

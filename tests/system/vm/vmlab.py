@@ -154,7 +154,7 @@ class Lab:
         """FOLDER/files is laid over the host's /, and FOLDER/nodeK is the /var/log of the k-th."""
         files_write(self.directory + "/files", self.numbers)
         return Machines(self.directory, {k: machines.disk_formatted() for k in self.numbers},
-                        machines.HERE + "/guest/init", [], layers=[self.directory + "/files", qemu.unpacked(PACKAGES)])
+                        machines.HERE + "/guest/init", [], layers=[self.directory + "/files", qemu.programs(PACKAGES)])
 
     def power_on(self, k: int) -> None:
         def answers() -> bool:
