@@ -279,6 +279,8 @@ void sim_finish(struct sim *s)
 	sim_end_late_writes(s);
 	if (s->has_failed)
 		return;
+	/* From here on every node has to stay, and one that takes state_timeout for an answer is rightly fenced */
+	sim_hurry(s);
 	/* The admin of floors.c looks only now and then */
 	sim_run_until(s, s->now_us + limit_us, sim_has_data);
 	generations = s->generations_begun;
