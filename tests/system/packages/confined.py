@@ -51,7 +51,7 @@ class Machine:
         sh(f"mount --make-rprivate / && mount -t tmpfs files {shlex.quote(self.directory)}")
         files = self.directory + "/files"
         try:
-            qemu.unpack(self.packages, files)
+            qemu.unpack(qemu.with_upgrades(self.packages), files)
         except qemu.CannotStart as e:
             skip(str(e))
         if self.has_cotdb and build.READY:

@@ -78,8 +78,8 @@ def serve(c, *entries: str) -> None:
     """Unpacks the programs in all nodes, and starts slapd"""
     build.packages("sssd")
     root = pathlib.Path(qemu.programs(PACKAGES))
-    for k in range(1, c.n + 1):
-        c.sh(k, f"tar -cC {root} usr etc/ldap | tar -xC / --no-overwrite-dir --keep-directory-symlink && ldconfig")
+    for k in range(1, c.n + 1):     # Samba runs, so tar replaces nothing; ldconfig links to a newer libldap
+        c.sh(k, f"tar -cC {root} usr etc/ldap | tar -xC / --skip-old-files --keep-directory-symlink && ldconfig")
     c.sh(1, f"""set -e; mkdir /run/ldap; printf %s {shlex.quote(SLAPD_CONF)} >/run/slapd.conf
         slapd -f /run/slapd.conf -h {URI}""")
     apply(c, f"dn: {BASE}\nobjectClass: domain\ndc: example\n\n", *entries)

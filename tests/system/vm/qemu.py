@@ -96,14 +96,18 @@ def unpacked(packages: Sequence[str], finish: Callable[[str], None] = lambda roo
     return directory
 
 
+def with_upgrades(packages: Sequence[str]) -> list[str]:
+    """These packages, and as NAME=VERSION those of the host that apt would upgrade for them: a program from the archive
+    may need a newer library than the host has."""
+    # --fix-broken: another test may be half way through an installation
+    plan = output("apt-get", "--simulate", "--fix-broken", "--no-install-recommends", "install", *packages)
+    upgrades = re.findall(r"^Inst (\S+) \[\S+\] \((\S+)", plan, re.M)      # NAME [INSTALLED] (NEW ...
+    return [*packages, *(f"{name}={version}" for name, version in upgrades if name not in packages)]
+
+
 def programs(packages: Sequence[str]) -> str:
-    """Like unpacked(), for programs that use the host's libraries. The archive's program may need a newer library than
-    the host has, so the directory also gets what apt would upgrade to install it."""
-    def upgrades_add(root: str) -> None:
-        plan = output("apt-get", "--simulate", "--no-install-recommends", "install", *packages)
-        if upgrades := re.findall(r"^Inst (\S+) \[", plan, re.M):      # the installed version is in brackets
-            unpack(upgrades, root)
-    return unpacked(packages, upgrades_add, "with upgrades")
+    """Like unpacked(), for programs that run with the host's libraries"""
+    return unpacked(with_upgrades(packages))
 
 
 def boot_files_make(root: str) -> None:

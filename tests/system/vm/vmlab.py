@@ -183,7 +183,7 @@ class Lab:
             self.sh(k, MOUNT[name])
 
     def pacemaker_start(self, k: int) -> None:
-        """Watches the log: to start one of Pacemaker's tools again and again would take half of the node's time."""
+        """Waits by the log: to start one of Pacemaker's tools again and again would take half of the node's time."""
         def joins() -> int:
             return len(re.findall(r"State transition \w+ -> S_(IDLE|NOT_DC)", self.log(k, "pacemaker/pacemaker.log")))
         before = joins()
