@@ -21,7 +21,7 @@ from xml.etree import ElementTree
 
 import machines
 import qemu
-from vmlab import CLUSTER_NET, Lab, at_once, base, expect, expect_equal, say, smbd
+from vmlab import CLUSTER_NET, IDLE_ROUNDS, Lab, at_once, base, expect, expect_equal, say, smbd
 
 import server_disk
 from server_disk import HOSTS
@@ -52,6 +52,7 @@ FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
              "./cotdb_*.deb ./lib": "/srv/packages/cotdb_*.deb /srv/packages/lib",
              "mount.cifs": f"PASSWD={PASSWORD} mount.cifs",
              "projects": smbd.SHARE,
+             "setup files fs1 fs2": f"setup files fs1 fs2 totem seqno_unchanged_const={IDLE_ROUNDS}",
              "cotdb setup": f"PATIENT='{PATIENT}' PATH={server_disk.TOOLS}:$PATH cotdb setup --timeout={SLOW}",
              "cotdb check": f"cotdb check --timeout={SLOW}",
              "cotdb verify": f"cotdb verify --timeout={SLOW // 4}",

@@ -36,6 +36,9 @@ from inside import PCMK_ENV                                                     
 
 PACKAGES = "dlm-controld", "gfs2-utils", "ocfs2-tools"
 TOKEN_MS = 4000     # with consensus below cotdb's peer_timeout
+# By default the token goes round 30 times after each message. That takes a quarter of a machine's time, at real-time
+# priority, which three machines on two slow processors cannot spare.
+IDLE_ROUNDS = 1
 NAME = "sandbox"    # of the cluster, in conf.COROSYNC_CONF; GFS2 mounts only in the cluster that it was made for
 
 FORMAT = {
@@ -87,9 +90,8 @@ def files_write(root: str, numbers: range) -> None:
     etc = {
         "hosts": "127.0.0.1 localhost\n" + "".join(f"{CLUSTER_NET}.{k} node{k}\n" for k in numbers),
         "resolv.conf": "",
-        # By default the token goes round 30 times after each message, which takes a quarter of a machine's time
         "corosync/corosync.conf": conf.corosync_conf(cluster, TOKEN_MS).replace(
-            "totem {", "totem {\n    seqno_unchanged_const: 1"),
+            "totem {", f"totem {{\n    seqno_unchanged_const: {IDLE_ROUNDS}"),
         "corosync/authkey": os.urandom(128).hex(),
         # With the sandbox's short dc-deadtime, slow nodes hold one election after another
         "cib.xml": re.sub(r'(?<="dc-deadtime" value=")\w+', "10s", conf.CIB).format(
