@@ -52,7 +52,6 @@ FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
              "./cotdb_*.deb ./lib": "/srv/packages/cotdb_*.deb /srv/packages/lib",
              "mount.cifs": f"PASSWD={PASSWORD} mount.cifs",
              "projects": smbd.SHARE,
-             "setup files fs1 fs2": f"setup files fs1 fs2 totem seqno_unchanged_const={IDLE_ROUNDS}",
              "cotdb setup": f"PATIENT='{PATIENT}' PATH={server_disk.TOOLS}:$PATH cotdb setup --timeout={SLOW}",
              "cotdb check": f"cotdb check --timeout={SLOW}",
              "cotdb verify": f"cotdb verify --timeout={SLOW // 4}",
@@ -76,7 +75,8 @@ TROUBLE = re.compile(r"will be fenced|Requesting .*fencing|was terminated \(|Une
 def filled_in(command: str) -> str:
     for words, meant in FILLED_IN.items():
         command = command.replace(words, meant)
-    return command
+    # pcs takes corosync's options after the last node
+    return re.sub(r"^(pcs cluster setup .*?) --", rf"\1 totem seqno_unchanged_const={IDLE_ROUNDS} --", command)
 
 
 class Client:
