@@ -1,7 +1,7 @@
 dnl SPDX-License-Identifier: GPL-3.0-or-later
 AC_PREREQ([2.69])
 dnl The version, and the publisher's contact as "Name <address>". After a change, run tools/release update.
-AC_INIT([cotdb], [0.7.0], [])
+AC_INIT([cotdb], [0.8.0~dev], [])
 AC_CONFIG_SRCDIR([daemon/core/core.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIRS([m4])

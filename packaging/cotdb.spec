@@ -18,7 +18,7 @@
 %global timers cotdb-backup.timer cotdb-balance.timer cotdb-metrics.timer
 
 Name:           cotdb
-Version:        0.7.0
+Version:        0.8.0~dev
 Release:        1%{?dist}
 Summary:        Samba's clustered database on corosync and Pacemaker
 License:        GPL-3.0-or-later
@@ -216,6 +216,9 @@ fi
 %{_libdir}/pkgconfig/libcotdb.pc
 
 %changelog
+* Sun Jan 10 2027 cotdb developers <cotdb@example.org> - 0.8.0~dev-1
+- In development; NEWS tells what is new.
+
 * Tue Jan 05 2027 cotdb developers <cotdb@example.org> - 0.7.0-1
 - Release 0.7.0; NEWS tells what is new.
 

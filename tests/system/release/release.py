@@ -15,10 +15,11 @@ import in_release                                                               
 from harness import SOURCE, base, build, say, skip                              # noqa: E402
 
 COMMITS = {"0.1": "46be3a9", "0.2": "ed9de02", "0.3": "67e602b", "0.4": "9b676457", "0.5": "0c339b67",
-           "0.6": "7a20e6f8"}
+           "0.6": "7a20e6f8", "0.7": "b663ed2e"}
 # A program of clients, which is built with the release's libcotdb
 CREWS = {"0.1": "tests/chaos/crew", "0.2": "tests/chaos/crew", "0.3": "tests/system/chaos/crew",
-         "0.4": "tests/system/chaos/crew", "0.5": "tests/system/chaos/crew", "0.6": "tests/system/chaos/crew"}
+         "0.4": "tests/system/chaos/crew", "0.5": "tests/system/chaos/crew", "0.6": "tests/system/chaos/crew",
+         "0.7": "tests/system/chaos/crew"}
 CONFIGURE = [*build.CONFIGURE[:4], "CFLAGS=-Og", "--disable-dependency-tracking"]     # built once, and quickly
 
 
