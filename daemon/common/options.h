@@ -44,6 +44,13 @@ struct options {
 	char *lines;			   /* of the last reload (options_reload.h); NULL: none */
 };
 
+/* Whether encrypt=true was given: no other transport and no older release is then a reason to send records in the clear.
+ * The default encrypts wherever it can, and reports where it cannot. */
+static inline bool options_require_encryption(const struct options *o)
+{
+	return o->is_set[OPTION_encrypt] && o->number[OPTION_encrypt] != 0;
+}
+
 /* The defaults */
 void options_init(struct options *o);
 /* The number of an option's default */

@@ -42,6 +42,7 @@ static int restart_options_keep(const struct options *now, struct options *next,
 			return -EINVAL;
 		}
 		next->text[i] = now->text[i];
+		next->is_set[i] = now->is_set[i];
 	}
 	return 0;
 }

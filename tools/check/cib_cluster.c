@@ -65,6 +65,27 @@ static void check_quorum_policy(const struct check *c)
 		cib_findings_add(c->f, CIB_RULE_NO_QUORUM_IGNORE, 0, "%s", "");
 }
 
+const char *check_crypto_fix(const struct cib_corosync *corosync)
+{
+	if (corosync->can_encrypt)
+		return cib_rule_row(CIB_RULE_CRYPTO_OFF)->cure;
+	return "corosync's transport cannot encrypt, and corosync exits if crypto_cipher is set "
+	       "with "
+	       "it: stop the cluster, set transport: knet on all nodes, and then set crypto_cipher "
+	       "and crypto_hash";
+}
+
+static void crypto_off_report(const struct check *c)
+{
+	const bool has_records = strcmp(c->options->text[OPTION_transport], "cpg") == 0 &&
+				 !options_require_encryption(c->options);
+
+	cib_findings_add(c->f, CIB_RULE_CRYPTO_OFF, 0, "%s",
+			 has_records ? "with transport=cpg, password hashes can be read there too"
+				     : "");
+	cib_findings_cure(c->f, "%s", check_crypto_fix(c->corosync));
+}
+
 static void check_nodes(const struct check *c)
 {
 	char text[CIB_TEXT_SIZE];
@@ -75,15 +96,8 @@ static void check_nodes(const struct check *c)
 		return;
 	for (size_t i = 0; i < c->corosync->n_members; i++)
 		check_member(c, &c->corosync->members[i]);
-	if (c->corosync->is_crypto_off) {
-		cib_findings_add(c->f, CIB_RULE_CRYPTO_OFF, 0, "%s", "");
-		if (!c->corosync->can_encrypt)
-			cib_findings_cure(
-			    c->f, "%s",
-			    "corosync's transport cannot encrypt, and corosync exits if "
-			    "crypto_cipher is set with it: stop the cluster, set transport: knet "
-			    "on all nodes, and then set crypto_cipher and crypto_hash");
-	}
+	if (c->corosync->is_crypto_off)
+		crypto_off_report(c);
 	if (c->corosync->made_ids[0] != '\0')
 		cib_findings_add(c->f, CIB_RULE_NODEID_MADE, 0, "%s", c->corosync->made_ids);
 	if (c->corosync->loopback[0] != '\0')

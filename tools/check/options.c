@@ -20,7 +20,19 @@ static const char *in_force(struct json_object *status, enum option_id id)
 	if (field(status, "options") == NULL && id == OPTION_recovery_lock &&
 	    field(status, "recovery_lock") != NULL)
 		return field_text(status, "recovery_lock.path", "");
-	return field_text(field(status, "options"), option_table[id].name, NULL);
+	/* Other nodes report encrypt only if it was given (status_options_json()) */
+	return field_text(field(status, "options"), option_table[id].name,
+			  id == OPTION_encrypt && field(status, "options") != NULL
+			      ? option_table[id].dflt
+			      : NULL);
+}
+
+/* What a node has if the CIB says nothing. Before release 0.8, encrypt was off. */
+static const char *default_on(struct json_object *status, enum option_id id)
+{
+	return id == OPTION_encrypt && strverscmp(field_text(status, "version", "0.8"), "0.8") < 0
+		   ? "false"
+		   : option_table[id].dflt;
 }
 
 /* Also returns false if the text is not a valid value of that option */
@@ -109,10 +121,11 @@ static void option_compare(const struct cib_primitive *p, enum option_id id,
 			   struct json_object *statuses, struct cib_findings *f)
 {
 	struct cib_value v = cib_param(p, option_table[id].name);
-	const char *wanted = v.text != NULL ? v.text : option_table[id].dflt;
 
 	for (size_t i = 0; i < json_object_array_length(statuses) && v.open_set == NULL; i++) {
-		const char *is = in_force(json_object_array_get_idx(statuses, i), id);
+		struct json_object *status = json_object_array_get_idx(statuses, i);
+		const char *is = in_force(status, id);
+		const char *wanted = v.text != NULL ? v.text : default_on(status, id);
 		char names[CIB_TEXT_SIZE / 4];
 
 		if (is == NULL || is_same(id, is, wanted) ||

@@ -31,10 +31,12 @@
  *    "pacemaker": { "is_connected": true, HELPER },
  *       (HELPER: "is_alive": true, "pid": 124, "restarts": 0, "waiting_ms": 0, "latency_us": 90,
  *        "text": "")
- *    "allow_unfenced": false, "encrypt": false, "keep_connections": false, (options)
+ *    "allow_unfenced": false, "keep_connections": false, (options)
+ *    "encrypt": true, (the option; but false where its default cannot encrypt, which a warning then explains)
  *    "realtime": { "state": "on" (or "off", "busy", "corosync", "refused"), "text": "real-time" }, (realtime.h)
  *    "options": { "recovery_lock": "/clusterfs/.cotdb.lock", "port": "4379", ... },
- *       (all of options.def that are in force, as they were given or as their default is written)
+ *       (all of options.def that are in force, as they were given or as their default is written; for another
+ *        node, encrypt only if it was given)
  *    "timeouts_ms": { "state_timeout": 15000, ... }, (in force: some follow corosync's token)
  *    "corosync": { "is_quorate": true, "is_encrypted": true, "has_two_node": false,
  *                  "has_auto_tie_breaker": false, "token_ms": 1000, "consensus_ms": 1200,
@@ -240,7 +242,7 @@ static json *event_counts_json(void)
 }
 
 /* -ENOMEM, or -ENOSPC if the text does not fit */
-static int status_json(struct clients *s, struct writer *w)
+static int status_json(struct clients *s, bool is_for_peer, struct writer *w)
 {
 	struct engine *e = s->engine;
 	json *to = json_object_new_object();
@@ -261,9 +263,9 @@ static int status_json(struct clients *s, struct writer *w)
 	json_object_object_add(to, "pacemaker", status_pacemaker_json(e));
 	add_bool(to, "allow_unfenced", e->options->number[OPTION_allow_unfenced] != 0);
 	add_bool(to, "keep_connections", e->options->number[OPTION_keep_connections] != 0);
-	add_bool(to, "encrypt", e->options->number[OPTION_encrypt] != 0);
+	add_bool(to, "encrypt", status_is_encrypted(e));
 	json_object_object_add(to, "realtime", status_realtime_json());
-	json_object_object_add(to, "options", status_options_json(e));
+	json_object_object_add(to, "options", status_options_json(e, is_for_peer));
 	json_object_object_add(to, "timeouts_ms", status_timeouts_json(e));
 	json_object_object_add(to, "corosync", status_corosync_json(e));
 	json_object_object_add(to, "warnings", status_warnings_json(e));
@@ -292,7 +294,7 @@ static int status_json(struct clients *s, struct writer *w)
 
 int32_t control_status(struct control_request *r, struct control_answer *a)
 {
-	int rc = status_json(r->clients, &a->data);
+	int rc = status_json(r->clients, r->client == NULL, &a->data);
 
 	return rc == 0 ? 0 : control_refuse(a, "cannot report the status: %s", strerror(-rc));
 }

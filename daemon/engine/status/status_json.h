@@ -40,7 +40,9 @@ static inline void add_node_name(json *to, const struct core *c, uint32_t pnn)
 /* Each function makes the member that it is called after, or those that are named here. status_world.c: */
 json *status_lock_json(struct engine *e, const struct core_status *c); /* "recovery_lock" */
 json *status_pacemaker_json(struct engine *e);
-json *status_options_json(const struct engine *e);
+json *status_options_json(const struct engine *e, bool is_for_peer);
+/* Whether all that this node sends to others is encrypted */
+bool status_is_encrypted(const struct engine *e);
 json *status_timeouts_json(const struct engine *e); /* "timeouts_ms" */
 json *status_corosync_json(struct engine *e);
 json *status_warnings_json(struct engine *e);

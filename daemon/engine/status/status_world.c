@@ -5,6 +5,7 @@
 #include "daemon/engine/clients/client_private.h"
 #include "daemon/engine/cluster/cluster.h"
 #include "daemon/engine/space.h"
+#include "daemon/engine/transport/transport.h"
 #include "status_json.h"
 
 static void add_helper(json *to, const struct helper_status *h)
@@ -61,13 +62,28 @@ json *status_pacemaker_json(struct engine *e)
 	return to;
 }
 
-json *status_options_json(const struct engine *e)
+/* Another node is not sent the default of encrypt. Release 0.7 has the opposite one, and its check and health would report
+ * that a parameter is not in force. */
+json *status_options_json(const struct engine *e, bool is_for_peer)
 {
 	json *to = json_object_new_object();
 
 	for (size_t i = 0; i < OPTION_COUNT_OF; i++)
-		add_text(to, option_table[i].name, e->options->text[i]);
+		if (i != OPTION_encrypt || e->options->is_set[i] || !is_for_peer)
+			add_text(to, option_table[i].name, e->options->text[i]);
 	return to;
+}
+
+static const char *exposure_of(const struct engine *e)
+{
+	const struct transport_ops *ops = e->transport_ops;
+
+	return ops != NULL && ops->exposure != NULL ? ops->exposure(e) : nullptr;
+}
+
+bool status_is_encrypted(const struct engine *e)
+{
+	return e->options->number[OPTION_encrypt] != 0 && exposure_of(e) == NULL;
 }
 
 /* The timeouts in force: some follow corosync's token (cluster/times.h) */
@@ -101,7 +117,10 @@ json *status_corosync_json(struct engine *e)
 json *status_warnings_json(struct engine *e)
 {
 	json *list = json_object_new_array();
+	const char *exposure = exposure_of(e);
 
+	if (exposure != NULL)
+		json_object_array_add(list, json_object_new_string(exposure));
 	if (!cluster_settings(e)->is_encrypted)
 		json_object_array_add(
 		    list,

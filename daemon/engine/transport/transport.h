@@ -26,6 +26,8 @@ struct transport_ops {
 	void (*flush)(struct engine *e);
 	/* The name of the one that has this peer; NULL: always this one */
 	const char *(*name_for)(const struct engine *e, uint32_t pnn);
+	/* Why records can be read on the network although the option encrypt is true; NULL: they cannot, or it is false */
+	const char *(*exposure)(const struct engine *e);
 };
 
 extern const struct transport_ops transport_tcp;

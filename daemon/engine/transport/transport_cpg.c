@@ -9,7 +9,8 @@
  * locked. A group is joined before this engine sends its STATE, so a peer that has received the
  * STATE has received the join, too.
  *
- * With encrypt=true there are no groups while corosync does not encrypt.
+ * Only corosync encrypts what goes through it. While it does not, a node that was given encrypt=true has no groups. By
+ * default a node keeps them and warns, because its network may let nothing but corosync's packets pass.
  *
  * cpg_join() waits while corosync synchronises, so it is not called when a peer comes, and a group
  * is not left when one goes. A pair that cannot have its group has TCP.
@@ -232,13 +233,25 @@ static void pairs_give_up(struct engine *e)
 	pairs_close(e);
 }
 
+static const char *cpg_exposure(const struct engine *e)
+{
+	if (e->options->is_set[OPTION_encrypt] || cluster_settings(e)->is_encrypted)
+		return transport_tcp.exposure(e);
+	return "records are sent in clear text, including password hashes: transport=cpg, and "
+	       "corosync "
+	       "does not encrypt; cotdb check says how to turn encryption on";
+}
+
 /* Adds a pair for each node of the nodelist */
 static int pairs_add(struct engine *e)
 {
 	const struct cluster_node *node;
 	size_t n = cluster_nodes(e, &node);
+	const char *exposure = cpg_exposure(e);
 
-	if (e->options->number[OPTION_encrypt] != 0 && !cluster_settings(e)->is_encrypted) {
+	if (exposure != NULL)
+		log_warning("%s", exposure);
+	if (options_require_encryption(e->options) && !cluster_settings(e)->is_encrypted) {
 		pairs_give_up(e);
 		return 0;
 	}
@@ -397,4 +410,5 @@ const struct transport_ops transport_cpg = {
 	.links_changed = cpg_links_changed,
 	.flush = cpg_flush,
 	.name_for = cpg_name_for,
+	.exposure = cpg_exposure,
 };

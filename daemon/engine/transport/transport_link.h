@@ -41,7 +41,7 @@ struct transport {
 	struct engine *engine;
 	struct core_peer self; /* as peers know this node, but for the key */
 	uint8_t key[CORE_KEY_SIZE];
-	bool encrypts;	     /* each connection; else those to peers that want it */
+	bool encrypts; /* each connection to a peer that can; else those to peers that want it */
 	uint32_t timeout_ms; /* of a handshake, and of data that is not acknowledged */
 	struct listener listener[CLUSTER_ROUTES];
 	bool is_listening_paused;
@@ -114,10 +114,10 @@ void link_leave_half_open(struct link *l); /* once, just before it is up or clos
 void link_connected(struct link *l);
 void link_handshake(struct link *l, struct slice frame);
 
-/* This node wants each connection encrypted, and that one runs a release that cannot */
+/* This node requires encryption, and that one runs a release that cannot encrypt */
 static inline bool transport_refuses(const struct transport *t, const struct peer *p)
 {
-	return t->encrypts && !p->known.can_encrypt;
+	return options_require_encryption(t->engine->options) && !p->known.can_encrypt;
 }
 
 /* transport_listen.c: listens on this node's address, which has to be there (0 or -errno), and on its other links */

@@ -41,7 +41,7 @@ static void link_prepare_hello(struct link *l, const struct peer *p)
 		.pnn = l->transport->self.inc.pnn.v,
 		.to_pnn = l->pnn,
 		.boot_id = l->transport->self.inc.boot_id,
-		.flags = (l->transport->encrypts ? HANDSHAKE_ENCRYPT : 0) |
+		.flags = (l->transport->encrypts && p->known.can_encrypt ? HANDSHAKE_ENCRYPT : 0) |
 			 (crypt_has_aes() ? HANDSHAKE_AES : 0),
 	};
 	handshake_nonce(&l->own, l->secret);

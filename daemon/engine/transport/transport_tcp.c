@@ -269,7 +269,7 @@ static int tcp_open(struct engine *e, const struct core_config *self)
 	TAILQ_INIT(&t->woken);
 	t->timeout_ms = self->peer_timeout_ms;
 	memcpy(t->key, self->key, sizeof(t->key));
-	t->encrypts = self->encrypts;
+	t->encrypts = e->options->number[OPTION_encrypt] != 0;
 	e->transport = t;
 	return transport_listen(t);
 }
@@ -458,6 +458,18 @@ static void tcp_flush(struct engine *e)
 	transport_bury(t);
 }
 
+static const char *tcp_exposure(const struct engine *e)
+{
+	const struct transport *t = e->transport;
+
+	for (uint32_t pnn = 0; t != NULL && t->encrypts && pnn < CORE_MAX_NODES; pnn++)
+		if (t->peer[pnn] != NULL && t->peer[pnn]->link != NULL &&
+		    t->peer[pnn]->link->crypt == NULL)
+			return "records are sent in clear text, including password hashes: another "
+			       "node runs a release of cotdb that cannot encrypt; upgrade it";
+	return nullptr;
+}
+
 const struct transport_ops transport_tcp = {
 	.name = "tcp",
 	.open = tcp_open,
@@ -467,4 +479,5 @@ const struct transport_ops transport_tcp = {
 	.peer_resume = tcp_peer_resume,
 	.links_changed = tcp_links_changed,
 	.flush = tcp_flush,
+	.exposure = tcp_exposure,
 };

@@ -15,7 +15,7 @@ STOP_S = 30             # then the admin goes on, and so does the stop
 LINK_UP_S = 5           # between two changes of corosync's links
 RELOADED = "log_level=info", "lock_timeout=8s", "service_addresses=10.77.0.210", "tunables=VacuumInterval=5"
 FORGET_PROBES = "cibadmin --delete-all --force --xpath '//lrm_rsc_op[@id=\"p_cotdb_last_failure_0\"][@rc-code=\"0\"]'"
-RESTARTED = "encrypt=true", "transport=cpg"
+RESTARTED = "encrypt=false", "transport=cpg"
 TUNABLES = "RecoveryDropAllIPs 3", "RecoveryDropAllIPs 3", "VacuumInterval 1"
 PACEMAKER = "pacemakerd pacemaker-controld pacemaker-fenced pacemaker-based pacemaker-execd pacemaker-attrd " \
             "pacemaker-schedulerd"

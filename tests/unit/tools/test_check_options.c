@@ -4,7 +4,8 @@
 #include "tests/unit/daemon/cib/cib_rows.h"
 #include "tools/check/check.h"
 
-#define NODE(name, options) "{'node':{'name':'" name "'},'options':{" options "}}"
+#define NODE(name, options)  "{'node':{'name':'" name "'},'options':{" options "}}"
+#define OF(version, options) "{'version':'" version "','node':{'name':'a'},'options':{" options "}}"
 #define BY_NODE                                                                                    \
 	"</instance_attributes><instance_attributes id='r' score='1'><rule><expression "           \
 	"attribute='#uname' operation='eq' value='a'/></rule>"
@@ -25,6 +26,17 @@ static void differences(void **state)
 		{ "", NODE("a", "'log_level':'debug'"),
 		  "log_level is 'notice' by default, but 'debug' on a;" },
 		{ BY_NODE V("address", "192.0.2.1"), NODE("a", "'address':'192.0.2.1'"), "" },
+		/* each release has its own default of encrypt, and another node does not report today's */
+		{ "",
+		  OF("0.7.0", "'encrypt':'false'") "," OF("0.10.0",
+							  "'encrypt':'true'") "," OF("0.8.0", ""),
+		  "" },
+		{ "", OF("0.8.0~dev", "'encrypt':'false'"),
+		  "encrypt is 'true' by default, but 'false' on a;" },
+		{ V("encrypt", "true"), OF("0.7.0", "'encrypt':'false'"),
+		  "encrypt is 'true' in the CIB, but 'false' on a;" },
+		{ V("encrypt", "false"), OF("0.8.0", ""),
+		  "encrypt is 'false' in the CIB, but 'true' on a;" },
 		/* release 0.2 reports the lock alone */
 		{ V("recovery_lock", "/new") V("workers", "8"),
 		  "{'node':{'name':'a'},'recovery_lock':{'path':null}}",

@@ -115,7 +115,7 @@ static void test_encryption(void **state)
 		{ STATUS("true", "true", "cpg"), " encrypted\n" },
 		{ STATUS("false", "true", "tcp"), "not encrypted (unless" },
 		{ STATUS("false", "true", "cpg"), "encrypted over cpg, not over TCP (unless" },
-		{ STATUS("false", "false", "cpg"), "not encrypted (unless" },
+		{ STATUS("false", "false", "cpg"), "not encrypted over cpg" },
 	};
 
 	(void)state;

@@ -242,8 +242,7 @@ static bool node_has_cpg(struct json_object *node)
 	return strcmp(field_text(node, "transport", ""), "cpg") == 0;
 }
 
-/* Which connections between nodes are encrypted. With encrypt=true a node uses cpg only if corosync
- * encrypts. */
+/* Which connections between nodes are encrypted. The field encrypt is true only if all are. */
 static const char *encrypted_text(struct json_object *status)
 {
 	bool has_cpg = false;
@@ -252,9 +251,11 @@ static const char *encrypted_text(struct json_object *status)
 		return "encrypted";
 	for (size_t i = 0; i < field_count(status, "nodes"); i++)
 		has_cpg |= node_has_cpg(field_at(status, "nodes", i));
-	return has_cpg && field_bool(status, "corosync.is_encrypted", false)
-		   ? "encrypted over cpg, not over TCP (unless the other node has encrypt=true)"
-		   : "not encrypted (unless the other node has encrypt=true)";
+	if (!has_cpg)
+		return "not encrypted (unless the other node encrypts)";
+	return field_bool(status, "corosync.is_encrypted", false)
+		   ? "encrypted over cpg, not over TCP (unless the other node encrypts)"
+		   : "not encrypted over cpg, because corosync does not encrypt";
 }
 
 static void print_floors(struct json_object *status, struct table *t)

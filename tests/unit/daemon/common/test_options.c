@@ -37,6 +37,7 @@ static void every_default_is_valid(void **state)
 		again = o; /* its texts pointed into arg */
 	}
 	assert_int_equal(o.number[OPTION_port], 4379);
+	assert_int_equal(o.number[OPTION_encrypt], 1);
 	assert_int_equal(o.number[OPTION_allow_unfenced], 0);
 	assert_int_equal(o.number[OPTION_fence_grace], 30000);
 	assert_string_equal(o.text[OPTION_recovery_lock], "");
@@ -257,7 +258,8 @@ static void a_reload_takes_all_or_nothing(void **state)
 	assert_int_equal(parse(&o, "--run_dir=/a b"), 0);
 	assert_int_equal(parse(&o, "--hang_timeout=1s"), 0);
 	dir = o.text[OPTION_run_dir];
-	assert_int_equal(reload(&o, "--run_dir=/a b\n--log_level=debug\n--encrypt=no\n"), 0);
+	assert_int_equal(reload(&o, "--run_dir=/a b\n--log_level=debug\n--encrypt=yes\n"), 0);
+	assert_false(options_require_encryption(&o));  /* that takes a restart */
 	assert_ptr_equal(o.text[OPTION_run_dir], dir); /* others have borrowed it */
 	assert_int_equal(o.number[OPTION_hang_timeout], 10000);
 	assert_false(o.is_set[OPTION_hang_timeout]);

@@ -383,6 +383,25 @@ static void test_earlier_release(void **state)
 	}
 }
 
+/* The default keeps no such release out, and says what that costs */
+static void test_earlier_release_by_default(void **state)
+{
+	struct world *w = *state;
+
+	for (int i = 0; i < 2; i++) {
+		struct core_peer other = w->node[1 - i].self;
+
+		w->node[i].options.is_set[OPTION_encrypt] = false;
+		assert_null(transport_tcp.exposure(&w->node[i].engine));
+		other.can_encrypt = false;
+		tell(w, i, &other);
+	}
+	assert_true(run_for(w, both_up, WAIT_MS));
+	for (int i = 0; i < 2; i++)
+		assert_int_equal(transport_tcp.exposure(&w->node[i].engine) != NULL,
+				 w->node[i].engine.transport->encrypts);
+}
+
 /* Whose state tells that it can encrypt does not come in as who cannot */
 static void test_no_older_version(void **state)
 {
@@ -552,6 +571,8 @@ int main(void)
 		WORLD(test_silent_strangers),
 		WORLD(test_flood),
 		WORLD(test_encryption),
+		FIRST(test_earlier_release_by_default),
+		SECOND(test_earlier_release_by_default),
 		FIRST(test_encryption),
 		SECOND(test_encryption),
 		ENCRYPTED(test_encryption),

@@ -201,6 +201,7 @@ int world_open(void **state, const struct transport_ops *ops, const bool encrypt
 		n->core.own_received = 1000 + i;
 		options_init(&n->options);
 		n->options.number[OPTION_encrypt] = encrypts[i];
+		n->options.is_set[OPTION_encrypt] = true;
 		n->engine.options = &n->options;
 		n->engine.cluster = &w->cluster;
 		n->engine.loop = w->loop;
