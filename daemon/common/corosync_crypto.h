@@ -43,11 +43,15 @@ static inline bool corosync_lacks_key(cmap_handle_t cmap, const char *key)
 	return cmap_get(cmap, key, NULL, NULL, NULL) == CS_ERR_NOT_EXIST;
 }
 
-static inline bool corosync_leaves_crypto_open(cmap_handle_t cmap)
+static inline bool corosync_leaves_cipher_open(cmap_handle_t cmap)
 {
 	return corosync_lacks_key(cmap, "totem.crypto_cipher") &&
-	       corosync_lacks_key(cmap, "totem.crypto_hash") &&
 	       corosync_lacks_key(cmap, "totem.secauth");
+}
+
+static inline bool corosync_leaves_crypto_open(cmap_handle_t cmap)
+{
+	return corosync_leaves_cipher_open(cmap) && corosync_lacks_key(cmap, "totem.crypto_hash");
 }
 
 /* How many packets knet has encrypted or signed; 0 also if that is not known */

@@ -7,6 +7,7 @@ cotdb_setup_SOURCES = \
 	tools/setup/command.c \
 	tools/setup/compare.h \
 	tools/setup/constraints.c \
+	tools/setup/crypto.c \
 	tools/setup/dns.c \
 	tools/setup/domain.c \
 	tools/setup/failures.c \

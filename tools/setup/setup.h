@@ -247,6 +247,9 @@ bool cluster_has_database(const char *name);
 /* node may be NULL */
 bool cluster_node_is_ready(const struct cib_node *node);
 
+/* crypto.c: refuses a first setup on a corosync that does not encrypt */
+void crypto_check(struct setup *s);
+
 /* local.c */
 bool local_is_prepared(void);
 /* Where the smb.conf from before setup is now */
