@@ -21,6 +21,7 @@ libtools_a_SOURCES = \
 	tools/common/name.c tools/common/name.h \
 	tools/common/progress.c tools/common/progress.h \
 	tools/common/quote.c tools/common/quote.h \
+	tools/common/caches.c tools/common/caches.h \
 	tools/common/run.c tools/common/run.h \
 	tools/common/saved_text.c tools/common/saved_text.h \
 	tools/common/service_address.c tools/common/service_address.h \

@@ -5,6 +5,9 @@ libsamba_conf_a_SOURCES = \
 	daemon/samba/account_compare.c \
 	daemon/samba/account_scope.c daemon/samba/account_scope.h \
 	daemon/samba/account_table.c daemon/samba/account_table.h \
+	daemon/samba/caches.c daemon/samba/caches.h \
+	daemon/samba/caches_ceph.c \
+	daemon/samba/caches_gluster.c \
 	daemon/samba/homes.c \
 	daemon/samba/machine_keys.c daemon/samba/machine_keys.h \
 	daemon/samba/mounts.c daemon/samba/mounts.h \

@@ -294,10 +294,7 @@ static int file_ids_print(void *arg)
 void file_ids_settle(struct watch *w)
 {
 	if (w->smbd != SMBD_STARTED) {
-		job_drop(&w->file_ids.job);
-		json_object_put(w->file_ids_json);
-		w->file_ids_json = NULL;
-		w->file_ids = (struct task){ .rules = w->file_ids.rules };
+		task_forget(&w->file_ids, &w->file_ids_json);
 		return;
 	}
 	if (task_has_ended(&w->file_ids, w->now_ms))

@@ -28,6 +28,7 @@ libwatch_a_SOURCES = \
 	daemon/watch/installed.c \
 	daemon/watch/kerberos.c daemon/watch/kerberos.h \
 	daemon/watch/keytab.c \
+	daemon/watch/mount_caches.c \
 	daemon/watch/other_mounts.c \
 	daemon/watch/other_ports.c \
 	daemon/watch/places.c daemon/watch/places.h \

@@ -188,6 +188,7 @@ static json *now_json(const struct watch *w)
 	check = task_json(w, &w->check, &input);
 	json_object_object_add(to, "check", check);
 	json_object_object_add(to, "file_ids", result_json(w, &w->file_ids, w->file_ids_json));
+	json_object_object_add(to, "caches", result_json(w, &w->caches, w->caches_json));
 	json_object_object_add(to, "directories", directories_json(w));
 	json_object_object_add(to, "changes", changes_json(w));
 	json_object_object_add(to, "storage", storages_json(w, json_bytes(tests)));
@@ -397,4 +398,12 @@ void task_take_json(struct watch *w, struct task *t, json **result, enum serving
 		return;
 	*result = parsed;
 	watch_changed(w, part);
+}
+
+void task_forget(struct task *t, json **result)
+{
+	job_drop(&t->job);
+	json_object_put(*result);
+	*result = NULL;
+	*t = (struct task){ .rules = t->rules };
 }

@@ -20,6 +20,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "daemon/common/log.h"
+#include "daemon/samba/caches.h"
 #include "lib/monotonic.h"
 
 #define PROBES_PER_SECOND 8U
@@ -93,13 +94,11 @@ static uint64_t directory_id(const struct mount *m, const struct probe_result *r
 	const char *type = strstr(m->type, "ceph") != NULL ? "ceph"
 			   : strcmp(m->type, "nfs4") == 0  ? "nfs"
 							   : m->type;
-	const char *volume = strrchr(m->source, ':');
 	uint64_t id = hash_add(UINT64_C(0xCBF29CE484222325), type, strlen(type));
+	char volume[NAME_MAX + 1];
 
-	if (strcmp(type, "fuse.glusterfs") == 0 && volume != NULL) {
-		volume += strspn(volume, ":/");
-		id = hash_add(id, volume, strcspn(volume, "/"));
-	}
+	mount_volume(m, volume);
+	id = hash_add(id, volume, strlen(volume));
 	if (!mount_is_shared(m))
 		id = hash_add(id, &r->birth_ns, sizeof(r->birth_ns));
 	return hash_add(id, &r->inode, sizeof(r->inode));

@@ -18,6 +18,7 @@
  *   storage.c   starts the probes, and judges their results
  *   probe.c     what a probe does
  *   other_mounts.c  probes the further mounts that Samba's modules ask
+ *   mount_caches.c  whether the caches of the shares' mounts lose writes
  *   other_ports.c   counts the connections of other servers
  *   places.c    the parts of filesystems that each share reaches
  *   file_ids.c  whether shares that reach the same files give them the same ids
@@ -193,6 +194,10 @@ struct watch {
 	json *file_ids_json;
 	const char *mount_details_path;
 
+	/* mount_caches.c */
+	struct task caches;
+	json *caches_json;
+
 	struct connect_test connect;
 	struct domain_test domain;
 	struct keytab_test keytab;
@@ -215,6 +220,7 @@ static inline void watch_shares_changed(struct watch *w)
 	watch_changed(w, PART_SHARES);
 	task_request(&w->file_ids, w->now_ms);
 	task_request(&w->directories, w->now_ms);
+	task_request(&w->caches, w->now_ms);
 }
 
 /* Each NAME_settle() takes the results of the jobs that have ended, and starts those that are due */
@@ -289,6 +295,9 @@ json *installed_json(const struct watch *w);
 void file_ids_init(struct watch *w);
 void file_ids_settle(struct watch *w);
 
+void mount_caches_init(struct watch *w);
+void mount_caches_settle(struct watch *w);
+
 void other_mounts_settle(struct watch *w);
 
 void other_ports_settle(struct watch *w);
@@ -327,6 +336,8 @@ bool probe_is_denied(const struct storage *s, int error);
 #define REPORT_STYLE (JSON_C_TO_STRING_PLAIN | JSON_C_TO_STRING_NOSLASHESCAPE)
 /* Ends a task whose output is a JSON object, which replaces *result and is that part of the facts */
 void task_take_json(struct watch *w, struct task *t, json **result, enum serving_part part);
+/* Ends such a task's job, and forgets its result */
+void task_forget(struct task *t, json **result);
 /* The caller's to put */
 json *report_part(const struct watch *w, enum serving_part part);
 /* How much room in the facts the accounts take from the shares */

@@ -91,6 +91,7 @@ static void settle(struct watch *w)
 	storages_settle(w);
 	other_mounts_settle(w);
 	file_ids_settle(w);
+	mount_caches_settle(w);
 	directories_settle(w);
 	connect_settle(w);
 	keytab_settle(w);
@@ -208,6 +209,7 @@ int main(int argc, char **argv)
 	accounts_init(&w);
 	findings_init(&w);
 	file_ids_init(&w);
+	mount_caches_init(&w);
 	directories_init(&w);
 	shares_init(&w);
 	shares_mounts_changed(&w, MOUNTS_PATH);

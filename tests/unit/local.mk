@@ -49,6 +49,7 @@ unit_tests += tests/unit/daemon/engine/test_times
 unit_tests += tests/unit/daemon/engine/addresses/test_address_book
 unit_tests += tests/unit/daemon/engine/addresses/test_address_link
 unit_tests += tests/unit/daemon/engine/addresses/test_address_serving
+unit_tests += tests/unit/daemon/samba/test_caches
 unit_tests += tests/unit/daemon/samba/test_share
 unit_tests += tests/unit/daemon/engine/addresses/test_conn_keep
 unit_tests += tests/unit/daemon/engine/addresses/test_conn_share

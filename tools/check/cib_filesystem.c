@@ -16,7 +16,7 @@
 #include <strings.h>
 #include "daemon/cib/cib_graph.h"
 #include "daemon/cib/cib_xml.h"
-#include "cib_filesystem.h"
+#include "daemon/samba/smb_conf.h"
 #include "tools/layout/layout.h"
 
 /* With their defaults, GlusterFS stalls for up to two periods of 42 s, and CephFS for about 70 s */
@@ -26,25 +26,11 @@
 #define DEPTH	    "OCF_CHECK_LEVEL"
 #define DEPTH_WRITE "20"
 
-static const struct {
-	const char *name, *types, *modules[2];
-} kinds[] = {
-	{ "GlusterFS", "glusterfs fuse.glusterfs", { "glusterfs", "glusterfs_fuse" } },
-	{ "CephFS", "ceph fuse.ceph fuse.ceph-fuse", { "ceph", "ceph_new" } },
-};
-#define N_KINDS (sizeof(kinds) / sizeof(kinds[0]))
-
-/* Returns N_KINDS for any other filesystem */
-static size_t kind_of_type(const char *type)
+static bool has_servers_of_its_own(const char *type)
 {
-	size_t i = type != NULL && type[0] != '\0' ? 0 : N_KINDS;
-
-	while (i < N_KINDS && !smb_list_has(kinds[i].types, type))
-		i++;
-	return i;
+	return type != NULL && type[0] != '\0' &&
+	       smb_list_has("glusterfs fuse.glusterfs ceph fuse.ceph fuse.ceph-fuse", type);
 }
-
-/* ---- the resource ---- */
 
 static const xmlNode *depth_of(const struct cib_op *op)
 {
@@ -140,7 +126,7 @@ void check_filesystem_resource(const struct check *c, const struct cib_primitive
 
 	if (p->type == NULL || strcmp(p->type, "Filesystem") != 0)
 		return;
-	has_servers = p->clone_id != NULL && kind_of_type(cib_param(p, "fstype").text) != N_KINDS;
+	has_servers = p->clone_id != NULL && has_servers_of_its_own(cib_param(p, "fstype").text);
 	for (size_t i = 0; i < p->n_ops; i++) {
 		const struct cib_op *op = &p->ops[i];
 
@@ -164,24 +150,4 @@ void check_filesystem_resource(const struct check *c, const struct cib_primitive
 				  cib_word(p->id).text, LAYOUT_MOUNT_MONITOR_S);
 	}
 	check_start_retry(c, p);
-}
-
-/* ---- the shares ---- */
-
-void check_share_caches(const struct smb_conf *conf, size_t section, const char *mount_type,
-			unsigned int *reported, uint32_t nodeid, struct cib_findings *f)
-{
-	const char *has = smb_conf_text(conf, section, "vfs objects", "");
-	size_t kind = kind_of_type(mount_type);
-
-	for (size_t i = 0; i < N_KINDS; i++) {
-		if (smb_list_has(has, kinds[i].modules[0]) ||
-		    smb_list_has(has, kinds[i].modules[1]))
-			kind = i;
-	}
-	if (kind == N_KINDS || (*reported & 1U << kind) != 0)
-		return;
-	*reported |= 1U << kind;
-	cib_findings_add(f, CIB_RULE_FILESYSTEM_CACHES, nodeid, "[%.80s] is on %s",
-			 conf->sections[section].name, kinds[kind].name);
 }

@@ -2,11 +2,12 @@
 noinst_LIBRARIES += libcheck.a
 libcheck_a_SOURCES = \
 	tools/check/address_failures.c \
+	tools/check/caches.c \
 	tools/check/check.c tools/check/check.h \
 	tools/check/cib_check.h \
 	tools/check/cib_cluster.c \
 	tools/check/cib_failures.c \
-	tools/check/cib_filesystem.c tools/check/cib_filesystem.h \
+	tools/check/cib_filesystem.c \
 	tools/check/cib_fix_op.c \
 	tools/check/cib_following.c \
 	tools/check/cib_old.c \

@@ -6,6 +6,7 @@
 
 #include <string.h>
 #include "lib/status/field.h"
+#include "smbd.h"
 #include "tools/cotdb/health/health.h"
 
 static const struct {
@@ -61,11 +62,16 @@ static void finding_relay(enum cib_rule rule, json *finding, json *published,
 }
 
 /* own: this node's status. What it has published is older than the caller's own findings. */
-static void others_show(json *own, json *serving, struct cib_findings *f)
+static void others_show(const struct cib *cib, json *own, json *serving, struct cib_findings *f)
 {
 	FOR_EACH_IN (published, serving) {
 		if (field_number(published, "pnn", 0) == field_number(own, "node.pnn", 0))
 			continue;
+		if (field_count(published, "caches.mounts") > 0)
+			check_caches(cib, field(published, "caches.mounts"),
+				     field_text(published, "name", "?"),
+				     (uint32_t)field_number(published, "pnn", 0) + 1,
+				     check_has_two_servers(cib), f);
 		FOR_EACH_IN (finding, field(published, "findings"))
 			for (size_t i = 0; i < sizeof(relayed) / sizeof(relayed[0]); i++)
 				if (strcmp(field_text(finding, "rule", ""),
@@ -87,7 +93,7 @@ void check_problems(const struct cib *cib, json *statuses, uint32_t nodeid, stru
 			if (strcmp(field_text(problem, "name", ""),
 				   problem_table[shown[i].problem].name) == 0)
 				problem_show(shown[i].rule, problem, report, f);
-	others_show(own, field(facts, "serving"), f);
+	others_show(cib, own, field(facts, "serving"), f);
 	if (field(own, "space") == NULL)
 		check_space(cib, nodeid, f);
 	json_object_put(report);

@@ -30,6 +30,22 @@ static bool is_filesystem(const struct cib_primitive *p)
 	       strcmp(p->type, "Filesystem") == 0;
 }
 
+const struct cib_primitive *check_mount_resource(const struct cib *cib, const struct mounts *mounts,
+						 const char *directory)
+{
+	char mount_point[PATH_MAX];
+
+	for (const struct cib_primitive *p = cib->primitives;
+	     p < cib->primitives + cib->n_primitives; p++) {
+		if (!is_filesystem(p))
+			continue;
+		mounts_resolve(mounts, cib_param(p, "directory").text, mount_point);
+		if (strcmp(mount_point, directory) == 0)
+			return p;
+	}
+	return NULL;
+}
+
 static bool has_lock(const struct cib *cib, const struct mounts *mounts, const char *mount_point)
 {
 	const struct cib_primitive *cotdb = cib_cotdb(cib);

@@ -16,7 +16,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "cib_filesystem.h"
 #include "daemon/samba/share_root.h"
 
 #define FILEID "fileid"
@@ -227,7 +226,6 @@ void check_shares(const struct smb_conf *conf, const char *mounts_path, const ch
 	struct share_roots *roots;
 	struct mounts mounts;
 	char path[PATH_MAX];
-	unsigned int caches = 0;
 
 	(void)mounts_read(mounts_path, &mounts);
 	check_databases(conf, nodeid, f);
@@ -249,7 +247,6 @@ void check_shares(const struct smb_conf *conf, const char *mounts_path, const ch
 						 conf->sections[s.section].name, cause);
 		}
 		check_root(&s, nodeid, f);
-		check_share_caches(conf, s.section, s.mount->type, &caches, nodeid, f);
 		check_handles(conf, s.section,
 			      device_number_counts(&s) != NULL || all_are_local(&s) != NULL,
 			      version, nodeid, f);

@@ -234,6 +234,7 @@ static void check_one(const struct cib *cib, const struct cib_primitive *smbd,
 	check_share_mounts(cib, smbd, &conf, MOUNTS_PATH, f);
 	if (c->reads_storage) {
 		check_lock_exposure(cib, &conf, c->timeout_ms / 2, nodeid, f);
+		check_own_caches(cib, &conf, c->timeout_ms / 2, nodeid, f);
 		check_nfs(cib, &conf, MOUNT_DETAILS_PATH, c->timeout_ms / 2, nodeid, f);
 		check_left_behind(&conf, path, o.text[OPTION_socket], c->timeout_ms, nodeid, f);
 	}

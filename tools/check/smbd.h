@@ -63,6 +63,19 @@ void check_share_mounts(const struct cib *cib, const struct cib_primitive *smbd,
 			const struct smb_conf *conf, const char *mounts_path,
 			struct cib_findings *f);
 
+/* The resource that mounts a resolved directory, or NULL */
+const struct cib_primitive *check_mount_resource(const struct cib *cib, const struct mounts *mounts,
+						 const char *directory);
+
+/* caches.c: reports a node's list of tested mounts (daemon/samba/caches.h) */
+void check_caches(const struct cib *cib, struct json_object *list, const char *node,
+		  uint32_t nodeid, bool has_two_servers, struct cib_findings *f);
+/* Whether smbd may run on several nodes at once */
+bool check_has_two_servers(const struct cib *cib);
+/* Tests and reports the mounts of this node's shares, which get timeout_ms */
+void check_own_caches(const struct cib *cib, const struct smb_conf *conf, unsigned int timeout_ms,
+		      uint32_t nodeid, struct cib_findings *f);
+
 /* lock_exposure.c: the shares whose users can reach the recovery lock's file. Its filesystem gets timeout_ms. */
 void check_lock_exposure(const struct cib *cib, const struct smb_conf *conf,
 			 unsigned int timeout_ms, uint32_t nodeid, struct cib_findings *f);

@@ -65,6 +65,7 @@ libcommand_a_SOURCES = \
 	tools/cotdb/health/judge_accounts.c \
 	tools/cotdb/health/judge_admission.c \
 	tools/cotdb/health/judge_agreement.c \
+	tools/cotdb/health/judge_caches.c \
 	tools/cotdb/health/judge_clocks.c \
 	tools/cotdb/health/judge_daemons.c \
 	tools/cotdb/health/judge_databases.c \

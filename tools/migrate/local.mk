@@ -22,5 +22,5 @@ libmigrate_a_SOURCES = \
 
 pkglibexec_PROGRAMS += cotdb-migrate
 cotdb_migrate_SOURCES = tools/migrate/main.c
-cotdb_migrate_LDADD = libmigrate.a liblayout.a libsamba-effect.a libtools.a libcotdb-cib.a libcommon.a \
-	libsamba-conf.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(libcotdb_cib_libs)
+cotdb_migrate_LDADD = libmigrate.a liblayout.a libsamba-effect.a libtools.a libcotdb-cib.a \
+	libsamba-conf.a libstatus.a libcommon.a libcotdb-base.a $(JSON_LIBS) $(TDB_LIBS) $(libcotdb_cib_libs)

@@ -13,7 +13,7 @@ from collections.abc import Callable, Iterator
 
 from samba import credentials, gensec, param
 
-NEGOTIATE, SESSION_SETUP, TREE_CONNECT, TREE_DISCONNECT, CREATE, CLOSE = 0, 1, 3, 4, 5, 6
+NEGOTIATE, SESSION_SETUP, TREE_CONNECT, TREE_DISCONNECT, CREATE, CLOSE, FLUSH = 0, 1, 3, 4, 5, 6, 7
 READ, WRITE, LOCK, ECHO, QUERY_DIRECTORY, SET_INFO = 8, 9, 10, 13, 14, 17
 SUCCESS, PENDING, MORE_PROCESSING_REQUIRED = 0, 0x103, 0xC0000016
 SHARING_VIOLATION, LOCK_CONFLICT, LOCK_NOT_GRANTED = CONFLICTS = 0xC0000043, 0xC0000054, 0xC0000055
@@ -171,6 +171,9 @@ class Connection:
 
     def write(self, handle: bytes, offset: int, data: bytes) -> int:
         return self.call(WRITE, struct.pack("<HHIQ16s16x", 49, HEADER.size + 48, len(data), offset, handle) + data)
+
+    def flush(self, handle: bytes) -> int:
+        return self.call(FLUSH, struct.pack("<HHI16s", 24, 0, 0, handle))
 
     def read(self, handle: bytes, offset: int, length: int) -> tuple[int, bytes]:
         """The status, and the data: 64 KiB at most"""

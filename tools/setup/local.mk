@@ -3,6 +3,7 @@ pkglibexec_PROGRAMS += cotdb-setup
 cotdb_setup_SOURCES = \
 	tools/setup/accounts.c \
 	tools/setup/accounts_mend.c \
+	tools/setup/caches.c \
 	tools/setup/cluster.c \
 	tools/setup/command.c \
 	tools/setup/compare.h \

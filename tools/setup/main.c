@@ -79,6 +79,7 @@ static void setup_plan(struct setup *s)
 		(s->stage == SETUP_DONE ? takeover_again : takeover_read)(s);
 	has_ground &= step_take(s, ground_check) && (s->n_shares > 0 || s->stage != SETUP_NEW);
 	crypto_check(s);
+	caches_check(s);
 	takeover_machine_plan(s);
 	local_plan(s);
 	if (s->may_be_old_server && s->stage != SETUP_DONE)

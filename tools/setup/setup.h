@@ -236,6 +236,9 @@ bool storage_is_all_mounted(const struct setup *s, const char *target);
 void storage_dependency_check(struct setup *s);
 int storage_make_directories(struct setup *s);
 
+/* caches.c; after storage_check() and cluster_check() */
+void caches_check(struct setup *s);
+
 /* cluster.c */
 int cluster_read(struct setup *s);
 void cluster_check(struct setup *s);

@@ -26,13 +26,13 @@ def found_by_check(c, rule):
 def fix_of_defaults(cluster, kind):
     c = cluster(2, "--samba", "--filesystem", kind, "--fs-defaults")
     account_write(c)
-    assert "run cotdb verify" in found_by_check(c, "filesystem-caches")[0]["cure"]
+    assert found_by_check(c, "filesystem-caches")
     report = verify(c)
     assert (report["result"], found(report)) == ("failed", {"lost-updates": smbd.SHARES})
     return c, report["findings"][0]["fix"]
 
 
-@tries("verify/lost-updates", "gluster volume set", "cotdb verify", lasting=("check/filesystem-caches",))
+@tries("verify/lost-updates", "gluster volume set", "cotdb verify", "crm_resource --set-parameter")
 def test_glusterfs(cluster):
     c, fix = fix_of_defaults(cluster, "glusterfs")
     advice, *commands = fix.split("\n")
@@ -41,7 +41,8 @@ def test_glusterfs(cluster):
     assert option in manual.block("fstype=glusterfs").split("options=")[1].split(",")
     for command in commands:
         c.sh(1, command)
-    c.sh(1, f"crm resource param p_fs set options {option} && crm_resource --wait", 300)
+    of_mount, = [one for one in found_by_check(c, "filesystem-caches") if option in one["cure"]]
+    c.sh(1, command_of(of_mount, "crm"), 300)
     smbd.all_serve(120)
     expect_proved(verify(c))
     assert not files(c)

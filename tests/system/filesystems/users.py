@@ -3,7 +3,6 @@
 import collections
 import contextlib
 import itertools
-import struct
 import threading
 import time
 import uuid
@@ -13,7 +12,6 @@ from outside import socket_outside
 import smb3     # of the sandbox, which harness.py knows the way to
 import smbd
 
-FLUSH = 7
 WIDTH = 8       # of a counter, in bytes
 ROUNDS = 10
 PACE_S = 0.5
@@ -61,7 +59,7 @@ class Counter:
         succeed(self.smb.write(self.handle, 0, b"%*d" % (WIDTH, value)), "write")
 
     def flush(self) -> None:
-        succeed(self.smb.call(FLUSH, struct.pack("<HHI16s", 24, 0, 0, self.handle)), "flush")
+        succeed(self.smb.flush(self.handle), "flush")
 
 
 def lost_increments(hosts: list[str]) -> int:

@@ -27,7 +27,6 @@
 #define FILEID	    "\tvfs objects = fileid\n"
 #define SHARE(path) "\n\n[s]\n\tpath = " path "\n"
 #define LACKS	    "fileid-missing [s]: 'vfs objects' lacks fileid;"
-#define CACHES(on)  "filesystem-caches [s] is on " on ";"
 #define LEFT_OUT                                                                                   \
 	"fileid-missing [s]: a fileid:fstype or fileid:mntdir list excludes its filesystem;"
 #define REPLACED	  "fileid-missing [s]: its 'vfs objects' lacks the fileid that [global] has;"
@@ -76,8 +75,8 @@ static const struct {
 	{ GLOBAL FILEID "\tfileid:algorithm = fsname\n" SHARE("/lv/a"), HINT },
 	{ GLOBAL SHARE("/lv/a") "\tvfs objects = fruit, fileid:x\n", HINT },
 	{ GLOBAL SHARE("/lv"), LACKS },
-	{ GLOBAL SHARE("/lv/gluster/%U"), LACKS CACHES("GlusterFS") },
-	{ GLOBAL SHARE("/the ceph/a") "\tvfs objects = fileid2\n", LACKS CACHES("CephFS") },
+	{ GLOBAL SHARE("/lv/gluster/%U"), LACKS },
+	{ GLOBAL SHARE("/the ceph/a") "\tvfs objects = fileid2\n", LACKS },
 	{ GLOBAL SHARE("\"/lv/a\""), LACKS },
 	{ GLOBAL SHARE("//lv2/../lv/a"), LACKS },
 	{ GLOBAL "[homes]\n", "share-unchecked [homes]: it serves the users' home directories;" },
@@ -85,9 +84,8 @@ static const struct {
 	{ GLOBAL SHARE("/lv2"), "" },
 	{ GLOBAL SHARE("/drbd/a"), "" },
 	{ GLOBAL SHARE("/lv") "\tprintable = Yes\n", "" },
-	{ GLOBAL FILEID SHARE("/lv") "\tvfs objects = ceph\n", CACHES("CephFS") },
-	{ GLOBAL FILEID SHARE("/lv/gluster/a") SHARE("/lv/gluster/b"),
-	  HINT CACHES("GlusterFS") HINT },
+	{ GLOBAL FILEID SHARE("/lv") "\tvfs objects = ceph\n", "" },
+	{ GLOBAL FILEID SHARE("/lv/gluster/a") SHARE("/lv/gluster/b"), HINT HINT },
 	{ GLOBAL FILEID SHARE("/anywhere") "\tvfs objects = catia fruit\n", REPLACED },
 	{ GLOBAL FILEID "[s]\n\tvfs objects = \n", REPLACED },
 	{ GLOBAL FILEID "\tfileid:fstype deny = nfs gfs2\n" SHARE("/lv"), LEFT_OUT },
@@ -137,7 +135,7 @@ static const struct {
 	  "share-unchecked [homes]: it serves the users' home directories;" },
 	{ GLOBAL FILEID SHARE("/lv/a") OTHER("o", "/lv/b") "\twide links = Yes\n", "" },
 	{ GLOBAL FILEID SHARE("/bound") OTHER("o", "/lv"), "" },
-	{ GLOBAL FILEID SHARE("/sub") OTHER("o", "/lv/gluster"), CACHES("GlusterFS") },
+	{ GLOBAL FILEID SHARE("/sub") OTHER("o", "/lv/gluster"), "" },
 	{ GLOBAL "\tlocking = No\n" SHARE("/a"), "" },
 	{ GLOBAL "\tlocking = No\n" SHARE("/a") "\t"
 						"read only = No\n",

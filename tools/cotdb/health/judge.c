@@ -331,6 +331,7 @@ json *health_judge(json *facts)
 		judge_accounts(&j);
 		judge_streams(&j);
 		judge_space(&j);
+		judge_caches(&j);
 		judge_clocks(&j);
 		judge_findings(&j, j.own, field(facts, "findings"));
 		judge_sources(&j);

@@ -81,10 +81,13 @@ void judge_agreement(struct judge *j); /* after judge_serving() */
 void judge_file_ids(struct judge *j);  /* likewise */
 void judge_accounts(struct judge *j);  /* likewise */
 void judge_space(struct judge *j);     /* likewise */
+void judge_caches(struct judge *j);    /* likewise */
 void judge_streams(struct judge *j);   /* likewise */
 /* Judges a list of findings of `cotdb check`. status: of the engine on the node that has found them, or NULL */
 void judge_findings(struct judge *j, json *status, json *findings);
 
+/* Whether the result of that TASK of a node still counts; if not, it is reported as unknown */
+bool task_judge(struct judge *j, const struct node *n, json *task, const char *what);
 /* The nodes do not read a change at the same moment, so a difference may be about to end. It is then unknown. */
 bool difference_counts(struct judge *j, const struct node *a, const struct node *b);
 /* judge_file_ids.c: adds files-differ, with the advice to make that change while smbd is stopped */

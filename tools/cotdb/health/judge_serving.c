@@ -33,8 +33,7 @@ static struct names names_of(json *group)
 
 /* ---- what is known ---- */
 
-/* Whether the result of that task still counts */
-static bool task_judge(struct judge *j, const struct node *n, json *task, const char *what)
+bool task_judge(struct judge *j, const struct node *n, json *task, const char *what)
 {
 	const char *error = field_text(task, "error", NULL);
 	bool is_first = field(task, "age_ms") == NULL;

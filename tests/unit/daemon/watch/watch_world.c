@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
+#include "daemon/samba/caches.h"
 #include "lib/monotonic.h"
 
 static char directory[32];
@@ -63,6 +64,7 @@ void watch_world_close(struct watch *w)
 	json_object_put(w->accounts_json);
 	json_object_put(w->findings_json);
 	json_object_put(w->file_ids_json);
+	json_object_put(w->caches_json);
 	json_object_put(w->directories_json);
 	json_object_put(w->cache_clocks);
 	json_object_put(w->had);
@@ -185,11 +187,30 @@ static void accounts_add(struct watch *w)
 	w->changes.ids_ms = w->now_ms;
 }
 
+/* Only a real ceph-fuse names its socket, and only a real mount of GlusterFS has a volfile */
+static void caches_add(struct watch *w, bool is_troubled)
+{
+	char volfile[] = "type performance/write-behind\nend-volume\n";
+	struct mounts mounts;
+	json *list;
+
+	w->caches_json = json_object_new_object();
+	list = add_list(w->caches_json, "mounts");
+	(void)mounts_read_details(w->mount_details_path, &mounts);
+	caches_add_directory(list, &mounts, watch_world_text("@/fs"));
+	if (is_troubled) {
+		(void)gluster_volfile_judge(volfile, list_at(list, 0));
+		caches_read(list_at(list, 0));
+		add_text(list_at(list, 0), "socket", "/run/ceph/ceph-client.admin.asok");
+	}
+	mounts_free(&mounts);
+}
+
 void watch_world_facts(struct serving_facts *to, bool is_troubled)
 {
 	struct watch *w = watch_world_open();
-	struct task *tasks[] = { &w->config,	  &w->accounts,	   &w->check,	     &w->file_ids,
-				 &w->directories, &w->keytab.task, &w->dns_name.task };
+	struct task *tasks[] = { &w->config,	  &w->accounts,	   &w->check,	      &w->file_ids,
+				 &w->directories, &w->keytab.task, &w->dns_name.task, &w->caches };
 
 	w->options.text[OPTION_socket] = is_troubled ? "none" : "socket";
 	(void)snprintf(w->config_path, sizeof(w->config_path), SMB_CONF_PATH);
@@ -221,6 +242,7 @@ void watch_world_facts(struct serving_facts *to, bool is_troubled)
 			 "birth", "1");
 	TAILQ_FIRST(&w->storages)->seen.shortage = SHORTAGE_SPACE;
 	accounts_add(w);
+	caches_add(w, is_troubled);
 	w->findings_json = json_tokener_parse("{ \"findings\": [], \"findings_omitted\": 0 }");
 	builds_add(w, is_troubled);
 	for (size_t i = 0; i < sizeof(tasks) / sizeof(tasks[0]); i++) {
