@@ -9,8 +9,11 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <linux/limits.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 #include "daemon/common/ipc.h"
@@ -102,6 +105,23 @@ static int table_squeeze(uint64_t number, struct slice table, uint64_t highest, 
 	return rc == -ENOSPC ? 0 : rc;
 }
 
+/* Over NFS, fsync() covers only data, and Linux's server does not sync an extended attribute (nfsd_setxattr()).
+ * It does sync the inode after a SETATTR (nfsd_setattr()), so the file gets its own mode again. A new time would not
+ * do, since a client with a delegation may keep that to itself. If the server takes this node for another user than
+ * the file's owner, a witness without the sync is still better than none. */
+static bool tables_sync(void)
+{
+	const int fd = lock_file_fd();
+	struct statfs fs;
+	struct stat st;
+
+	if (fsync(fd) != 0)
+		return false;
+	if (fstatfs(fd, &fs) != 0 || fs.f_type != NFS_SUPER_MAGIC)
+		return true;
+	return fstat(fd, &st) == 0 && (fchmod(fd, st.st_mode & ALLPERMS) == 0 || errno == EPERM);
+}
+
 static int table_write(uint64_t number, struct slice table, uint64_t *highest, bool *is_full)
 {
 	int rc = tables_find_highest(highest);
@@ -115,7 +135,7 @@ static int table_write(uint64_t number, struct slice table, uint64_t *highest, b
 		*highest = number;
 	if (rc != 0)
 		return rc;
-	if (fsync(lock_file_fd()) != 0)
+	if (!tables_sync())
 		return -EIO;
 	rc = tables_list(highest, number);
 	return rc == 0 && *highest > number ? -EEXIST : rc;

@@ -297,8 +297,8 @@ static void lock_filesystem_check(struct setup *s)
 
 	if (s->owned.cotdb != NULL || s->base.mount_point == NULL || s->base.is_single)
 		return;
-	/* Linux's SMB client ignores XATTR_CREATE (cifs_xattr_set()), and its NFS server does not sync an attribute
-	 * (nfsd_setxattr()) */
+	/* Linux's SMB client ignores XATTR_CREATE (cifs_xattr_set()). An NFS server may acknowledge an attribute
+	 * that it has not synced (tables_sync() in daemon/reclock/witness.c). */
 	if (strcmp(type, "cifs") == 0 || strcmp(type, "smb3") == 0)
 		setup_refuse(
 		    s,
@@ -307,8 +307,8 @@ static void lock_filesystem_check(struct setup *s)
 		    s->base.mount_point);
 	else if (strncmp(type, "nfs", 3) == 0)
 		texts_add(&s->notes,
-			  "%s is an NFS mount: a crash of its server may roll the data "
-			  "witness back (limits.md).",
+			  "%s is an NFS mount: export it with 'sync', or a crash of its server may "
+			  "roll the data witness back (limits.md).",
 			  s->base.mount_point);
 }
 
