@@ -14,7 +14,7 @@ cotdb_base_sources = \
 	lib/jenkins.c lib/jenkins.h \
 	lib/json_add.h \
 	lib/monotonic.c lib/monotonic.h \
-	lib/number.def \
+	lib/meaning.def lib/number.def \
 	lib/payload.c lib/payload_check.c lib/payload.def lib/payload.h lib/payload_undef.h \
 	lib/proc.c lib/proc.h \
 	lib/protocol.c lib/protocol.h \

@@ -108,6 +108,7 @@ libclients_a_SOURCES = \
 	daemon/engine/controls/control_process.c \
 	daemon/engine/controls/control_refused.c \
 	daemon/engine/controls/control_restore.c \
+	daemon/engine/controls/restore_counters.c daemon/engine/controls/restore_counters.h \
 	daemon/engine/controls/control_seqnum.c \
 	daemon/engine/controls/control_standby.c \
 	daemon/engine/controls/control_table.c \

@@ -44,7 +44,7 @@ libcommand_a_SOURCES = \
 	tools/cotdb/db/handover.c \
 	tools/cotdb/db/handover.h \
 	tools/cotdb/db/input.c tools/cotdb/db/input.h \
-	tools/cotdb/db/meaning.c tools/cotdb/db/meaning.def tools/cotdb/db/meaning.h \
+	tools/cotdb/db/meaning.c tools/cotdb/db/meaning.h \
 	tools/cotdb/db/migrate_copies.c tools/cotdb/db/migrate_copies.h \
 	tools/cotdb/db/old_database.c tools/cotdb/db/old_database.h \
 	tools/cotdb/db/restore_account.c \

@@ -8,7 +8,8 @@
  * late (control_late.c), as when CTDB recovers; they may read. That ends when the connection does, on the
  * other nodes because this one tells them, and everywhere when nothing was heard for too long.
  *
- * The sequence number does not go back to the backup's, since it names a content.
+ * The sequence number does not go back to the backup's, since it names a content. Nor do Samba's counters of ids
+ * (restore_counters.c).
  */
 #include "control_handlers.h"
 
@@ -16,7 +17,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 #include "daemon/common/log.h"
+#include "restore_counters.h"
 
 static void restore_end(struct clients *s, struct core_restore *x)
 {
@@ -232,20 +235,41 @@ void clients_wiped(struct engine *e, uint32_t db_id, int status, uint32_t pnn, c
 			     slice_of(NULL, 0), text);
 }
 
+/* Only `ctdb restoredb` pushes records to an srvid in the range of tools (SRVID_CTDB_PUSHDB, ctdb/tools/ctdb.c).
+ * `ctdb wipedb` pushes none, and libcotdb's users get exactly the records that they have sent. */
+static bool restore_is_restoredb(const struct core_restore *x)
+{
+	return x->srvid >> 56 == CTDB_SRVID_TOOL >> 56;
+}
+
 static int32_t restore_replace(struct control_request *r, struct control_answer *a,
 			       const struct core_restore *x)
 {
-	uint8_t *p = malloc(8 + x->len);
-	struct writer w;
+	const size_t head_bytes = 8, size = x->len + RESTORE_COUNTERS_BYTES;
+	struct ctdb_rec_buffer b = { x->db_id, x->count };
+	uint8_t *p = malloc(head_bytes + size);
+	struct writer head, records;
+	int rc = 0;
 
 	if (p == NULL)
 		return control_refuse(a, "out of memory");
-	w = writer_of(p, 8 + x->len);
-	ctdb_rec_buffer_encode(&w, &(struct ctdb_rec_buffer){ x->db_id, x->count });
-	writer_bytes(&w, x->records, x->len);
-	core_replace(r->engine->core, x->client, r->reqid, x->db_id, slice_of(w.p, w.len));
+	head = writer_of(p, head_bytes);
+	records = writer_of(p + head_bytes, size);
+	if (restore_is_restoredb(x))
+		rc = restore_counters_merge(r->engine, x, &records, &b.count);
+	else
+		writer_bytes(&records, x->records, x->len);
+	ctdb_rec_buffer_encode(&head, &b);
+	if (rc == 0)
+		core_replace(r->engine->core, x->client, r->reqid, x->db_id,
+			     slice_of(p, head.len + records.len));
 	free(p);
-	return CONTROL_LATER;
+	if (rc == -EAGAIN)
+		return control_refuse(a, "not restored: another process has locked the database; "
+					 "try again");
+	return rc == 0 ? CONTROL_LATER
+		       : control_refuse(a, "not restored: cannot keep the counters of ids: %s",
+					strerror(-rc));
 }
 
 int32_t control_db_transaction_commit(struct control_request *r, struct control_answer *a)

@@ -35,9 +35,15 @@ def restore(c, arguments):
     return json.loads(c.sh(1, f"cotdb --json db restore {arguments}"))
 
 
+def go_back(database, file):
+    """The command that loses all that is not in the file, including the counters"""
+    return f"ctdb wipedb {database} && ctdb restoredb {file}"
+
+
 def ranges_have_one_domain(c):
     c.sh(1, "net idmap set range 5 S-1-5-21-1-1-1 && net idmap set range 6 S-1-5-21-3-3-3 && "
-            "ctdb backupdb autorid.tdb /tmp/ranges && ctdb restoredb /tmp/new && net idmap set range 5 S-1-5-21-2-2-2")
+            f"ctdb backupdb autorid.tdb /tmp/ranges && {go_back('autorid.tdb', '/tmp/new')} && "
+            "net idmap set range 5 S-1-5-21-2-2-2")
     assert restore(c, "/tmp/ranges --missing")["skipped"] == [
         "S-1-5-21-1-1-1: its range 5 now belongs to S-1-5-21-2-2-2"]
     assert c.fails(2, "net idmap get range S-1-5-21-1-1-1")
@@ -45,6 +51,32 @@ def ranges_have_one_domain(c):
     restore(c, "/tmp/ranges")
     c.sh(2, "net idmap set range 7 S-1-5-21-2-2-2")
     assert gids(c, "S-1-5-21-1-1-1-500", "S-1-5-21-2-2-2-500") == ["2500500", "2700500"]
+
+
+def restoredb_keeps_counters(c, database):
+    def next_ids():
+        """The user that it adds is in no backup"""
+        added = c.sh(2, "printf 'pw\\npw\\n' | pdbedit -t -a -u games")
+        return [int(re.search(r"User SID: .*-(\d+)", added)[1]),
+                *(int(c.sh(2, f"wbinfo --allocate-{kind}").split()[-1]) for kind in ("uid", "gid"))]
+
+    names = database, "passdb.tdb"
+    c.sh(1, " && ".join(f"ctdb backupdb {name} /tmp/{name}.early" for name in names))
+    first = next_ids()
+    reader = 'import sys, tdb; db = tdb.Tdb(sys.argv[1]); db.read_lock_all(); print("held"); sys.stdin.read()'
+    with c.start(1, f"exec /usr/bin/python3 -uc '{reader}' /var/lib/cotdb/persistent/passdb.tdb.0") as process:
+        assert process.stdout.readline() == "held\n"
+        assert c.fails(1, "ctdb restoredb /tmp/passdb.tdb.early"), "the counter cannot be read"
+    assert "games" in c.sh(2, "pdbedit -L")
+    c.sh(1, " && ".join(f"ctdb restoredb /tmp/{name}.early" for name in names))
+    assert "games" not in c.sh(2, "pdbedit -L")
+    assert next_ids() == [one + 1 for one in first]
+
+    # A backup's higher counters are restored
+    c.sh(2, "pdbedit -x -u games")
+    c.sh(1, " && ".join(f"ctdb backupdb {name} /tmp/{name}.late && {go_back(name, f'/tmp/{name}.early')} && "
+                        f"ctdb restoredb /tmp/{name}.late" for name in names))
+    assert next_ids() == [one + 2 for one in first]
 
 
 @pytest.mark.parametrize("backend", ["tdb", *(pytest.param(b, marks=pytest.mark.long) for b in ("tdb2", "autorid"))])
@@ -58,7 +90,7 @@ def test_winbindd(cluster, backend):
             for r in json.loads(c.sh(1, "cotdb --json db show /tmp/new"))["records"]}
     sids = {sid.encode() + b"\0" for sid in (A, B, C, D)}
     c.shared_file("new").write_bytes(backup(database, 1, {k: v for k, v in rows.items() if not sids & {k, v}}))
-    c.sh(1, "cp /clusterfs/new /tmp/new && ctdb restoredb /tmp/new")
+    c.sh(1, "cp /clusterfs/new /tmp/new && " + go_back(database, "/tmp/new"))
     a, b = gids(c, A, B)
     c.sh(1, "cotdb db backup /tmp/daily")
 
@@ -69,9 +101,11 @@ def test_winbindd(cluster, backend):
     assert gids(c, D) != [later] and c.sh(2, "wbinfo --allocate-uid") != uid
     assert gids(c, A, B, C, D)[:2] == [a, b]
 
+    restoredb_keeps_counters(c, database)
+
     # The mappings were lost, and another SID has taken A's id
     for option in "--missing", f"--only {A} {B}", "--only 'GID *'":
-        c.sh(1, "ctdb restoredb /tmp/new")
+        c.sh(1, go_back(database, "/tmp/new"))
         assert gids(c, C) == [a]
         assert restore(c, f"{daily} {option}")["skipped"] == [f"{A}: its GID {a} now belongs to {C}"]
         assert gids(c, D, A, C, B)[2:] == [a, b]
@@ -79,7 +113,7 @@ def test_winbindd(cluster, backend):
     assert gids(c, A, B, C, D)[:2] == [a, b]
 
     # Release 0.3 left empty records
-    c.sh(1, "ctdb restoredb /tmp/new")
+    c.sh(1, go_back(database, "/tmp/new"))
     c.sh(1, f"ctdb pstore {database} 0x{C.encode().hex()}00 x && ctdb pdelete {database} 0x{C.encode().hex()}00")
     assert "1 empty records" in c.sh(1, "cotdb db diff /tmp/new")
     restore(c, "/tmp/new --missing")
@@ -110,7 +144,7 @@ def test_groups_share_ids_with_other_databases(cluster):
     group = "net sam createlocalgroup staffers"
     others = f"wbinfo --sid-to-gid {A} && printf 'pw\\npw\\n' | smbpasswd -sa games"
     c.sh(1, "wbinfo --allocate-gid && cotdb db backup /tmp/new && tar xf /tmp/new -C /tmp")
-    lose = "for d in idmap2 passdb group_mapping; do ctdb restoredb /tmp/$d.tdb.bak; done; net cache flush"
+    lose = f"for d in idmap2 passdb group_mapping; do {go_back('$d.tdb', '/tmp/$d.tdb.bak')}; done; net cache flush"
     for before, after, conflicts in [(group, others, {"group_mapping.tdb"}),
                                      (others, group, {"idmap2.tdb", "passdb.tdb"})]:
         c.sh(1, f"set -e; {lose}; {before}; cotdb db backup /tmp/daily; {lose}; {after}")

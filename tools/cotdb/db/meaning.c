@@ -16,7 +16,7 @@ static const struct {
 	const char *text, *database[2];
 } kinds[KINDS] = {
 #define KIND(kind, text, ...) [KIND_##kind] = { text, { __VA_ARGS__ } },
-#include "meaning.def"
+#include "lib/meaning.def"
 };
 
 static const struct row {
@@ -30,7 +30,7 @@ static const struct row {
 } rows[] = {
 #define MEANING(kind, key, evidence, role, what, from, offset, value)                              \
 	{ key, what, sizeof(key) - 1, offset, KIND_##kind, evidence, ROLE_##role, from, value },
-#include "meaning.def"
+#include "lib/meaning.def"
 };
 #define ROWS (sizeof(rows) / sizeof(rows[0]))
 

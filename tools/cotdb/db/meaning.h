@@ -10,7 +10,7 @@
 
 enum db_kind {
 #define KIND(kind, ...) KIND_##kind,
-#include "meaning.def"
+#include "lib/meaning.def"
 	KINDS
 };
 
