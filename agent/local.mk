@@ -57,8 +57,8 @@ cotdb_smbd_keeper_LDADD = libsmbd.a libstatus.a libcotdb-client.a libcommon.a li
 
 # Samba's programs load it, and they have no sanitizer's runtime
 pkglib_LTLIBRARIES = cotdb-preload.la
-cotdb_preload_la_SOURCES = agent/keeper/preload.c agent/keeper/preload.h agent/keeper/preload_crash.c \
-	lib/codec.c lib/cursor.c lib/smbd/crash.c
+cotdb_preload_la_SOURCES = agent/keeper/preload.c agent/keeper/preload.h agent/keeper/preload_account.c \
+	agent/keeper/preload_crash.c agent/keeper/preload_rpc.c lib/codec.c lib/cursor.c lib/jenkins.c lib/smbd/crash.c
 cotdb_preload_la_CFLAGS = $(AM_CFLAGS) -fno-sanitize=all -fvisibility=hidden
 cotdb_preload_la_LDFLAGS = -module -avoid-version -Wc,-fno-sanitize=all
 

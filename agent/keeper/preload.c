@@ -9,6 +9,8 @@
  *
  * Unlike Samba's "preload modules", this initialises no module, so an unused one has no effect. That is why it can take
  * all of them, which covers shares that are added later.
+ *
+ * The library's other jobs are in preload_account.c, preload_crash.c and preload_rpc.c.
  */
 #include "config.h"
 #include "preload.h"
@@ -71,18 +73,23 @@ static void environment_restore(void)
 	free(others);
 }
 
+/* Two kinds of programs only hand the library down: a wrapper that has yet to start smbd, and samba-dcerpcd, which
+ * starts nothing but the RPC servers. Those start anew when they are needed, so mapping modules would not help them. */
 __attribute__((constructor)) static void preload(void)
 {
 	/* Part of the public libsamba-util; modules_path() uses it too */
 	void *symbol = dlsym(RTLD_DEFAULT, "get_dyn_MODULESDIR");
 	const char *(*modules_directory)(void);
 
-	if (symbol != NULL) { /* otherwise this is a wrapper, which has yet to start smbd */
+	if (strncmp(program_invocation_short_name, "rpcd_", strlen("rpcd_")) == 0) {
+		environment_restore();
+	} else if (symbol != NULL && strcmp(program_invocation_short_name, PRELOAD_DCERPCD) != 0) {
 		memcpy(&modules_directory, &symbol, sizeof(symbol));
 		modules_load(modules_directory());
 		/* The NSS module has to speak the protocol of the winbindd that runs */
 		(void)dlopen("libnss_winbind.so.2", RTLD_NOW);
 		preload_crashes_watch();
+		preload_rpc_prepare();
 		environment_restore();
 	}
 	(void)dlerror();

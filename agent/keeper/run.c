@@ -146,7 +146,7 @@ static pid_t spawn(int in, int out, char *const *argv)
 	return pid < 0 ? -errno : pid;
 }
 
-/* In the child. Without the library, Samba works until it is updated. */
+/* In the child. Samba also starts without the library. */
 static void preload_request(const char *modules)
 {
 	const char *others = getenv("LD_PRELOAD");
@@ -178,8 +178,7 @@ static void daemon_exec(const struct keeper *k, int which, char *const *argv)
 		claim_prepare(k->o);
 	if (which == KEEPER_SMBD && k->o->socket != NULL)
 		(void)setenv(PRELOAD_SOCKET, k->o->socket, 1);
-	if (which != KEEPER_DCERPCD)
-		preload_request(k->o->modules);
+	preload_request(k->o->modules);
 	exec_program(k->alive[0], k->err, argv);
 }
 

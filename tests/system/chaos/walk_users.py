@@ -67,8 +67,8 @@ class Users(threading.Thread):
                 self.log_in(self.dice.choice(self.nodes.everybody()), uid)
 
     def log_in(self, k: int, uid: int) -> None:
-        """Only once the change is answered: Samba undoes one that a failed login overlaps (doc/limits.md). A node that
-        gives no verdict on a password violates nothing."""
+        """Once the change is answered, only the new password may work. A node that gives no verdict on a password
+        violates nothing."""
         begin = time.monotonic()
         for name, password in ("new", f"new{uid}"), ("old", "secret"):
             try:

@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterator
 
 from answers import Answers, begin
 from harness import PATIENCE, cotdb_status
+from overtaking import overtake
 from smb import smbd
 from smb2 import DELETE, OK, Connection, socket_outside
 import keeping
@@ -121,29 +122,11 @@ def open_persistent(c: Answers, name: str, timeout_s: int) -> Holder:
 
 # ---- passwords and deletions ----
 
-def login_undoes_change(c: Answers) -> bool:
-    """A failed login is stopped while it waits for the transaction lock, so that the change gets that first."""
-    def dial(k: int) -> smb3.Connection:
-        return smb3.Connection(c.address(k), socket_outside(c))
-
-    def works(password: str) -> bool:
-        with (smb := dial(2)).socket:
-            return smb.log_in(smbd.USER, password, None) == OK
-
-    def change(password: str) -> None:
-        c.sh(2, f"printf '{password}\\n{password}\\n' | smbpasswd -s {smbd.USER}")
-
-    device = dial(1)
-    with holding(c, 2, f"net g_lock do transaction_db_{database(c, 1, 'passdb.tdb')['db_id']} 100000 'echo held; cat'"):
-        login = begin(device.log_in, smbd.USER, "wrong", None)
-        c.wait("the login waits or has failed", lambda: login.done() or waits(c, 1, "g_lock.tdb"), 30, 0.5)
-        c.sh(1, f"kill -STOP {(pid := pid_of(c, 1, device))}")
-    change("new")
-    assert works("new")
-    c.sh(1, f"kill -CONT {pid}")
-    assert login.result(ANSWER_S) != OK
-    is_undone = works(smbd.PASSWORD)
-    change(smbd.PASSWORD)
+def change_undoes_change(c: Answers) -> bool:
+    overtake(c, lambda: c.sh(1, f"pdbedit -u {smbd.USER} --fullname Renamed"),
+             lambda: c.sh(2, f"printf 'new\\nnew\\n' | smbpasswd -s {smbd.USER}"))
+    is_undone = c.smbclient(2, "pwd").returncode == 0
+    c.sh(2, f"printf '{smbd.PASSWORD}\\n{smbd.PASSWORD}\\n' | smbpasswd -s {smbd.USER}")
     return is_undone
 
 
@@ -363,7 +346,7 @@ def smbstatus_blocks_client(c: Answers) -> bool:
 # By the names in the page. smbstatus comes first, because it would stop at the locks that other trials leave.
 TRIALS: dict[str, Callable[[Answers], bool]] = {
     "smbstatus": smbstatus_blocks_client,
-    "password": login_undoes_change,
+    "password": change_undoes_change,
     "save": lambda c: save_is_deleted(c, kill_smbd) & save_is_deleted(c, lose_node),
     "waiter": lambda c: waiter_sleeps(c, kill_smbd) & waiter_sleeps(c, lose_node),
     "panic": move_panics,
