@@ -123,6 +123,13 @@ enum share_reach share_path(const struct smb_conf *conf, size_t section, char pa
 	return path[0] != '\0' ? SHARE_PARENT : SHARE_VARIABLES;
 }
 
+bool share_has_own_files(const struct smb_conf *conf, size_t section)
+{
+	char path[PATH_MAX];
+
+	return share_has_files(conf, section) && share_path(conf, section, path) != SHARE_PROXY;
+}
+
 const char *share_below_home(const struct smb_conf *conf, size_t section)
 {
 	const char *text = smb_conf_text(conf, section, "path", "");

@@ -26,6 +26,8 @@ const char *share_reach_name(enum share_reach reach);
 
 /* Whether clients can connect to that section for files */
 bool share_has_files(const struct smb_conf *conf, size_t section);
+/* The same, and it does not just send them to another server */
+bool share_has_own_files(const struct smb_conf *conf, size_t section);
 bool share_is_writable(const struct smb_conf *conf, size_t section);
 /* Whether the share's own section turns that setting on; one in [global] does not count */
 bool share_turns_on(const struct smb_conf *conf, size_t section, const char *name);

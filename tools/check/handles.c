@@ -53,11 +53,14 @@ static bool has_module_with(const struct smb_conf *conf, size_t section, const c
 	       smb_conf_bool(conf, section, name, dflt);
 }
 
+bool share_is_time_machine(const struct smb_conf *conf, size_t section)
+{
+	return has_module_with(conf, section, "fruit", "fruit:time machine", false);
+}
+
 static bool is_as_needed(const struct smb_conf *conf, size_t section, const struct setting *row)
 {
-	/* fruit_connect() sets these as they are needed */
-	if (row->scope == SHARE_UNLESS_TIME_MACHINE &&
-	    has_module_with(conf, section, "fruit", "fruit:time machine", false))
+	if (row->scope == SHARE_UNLESS_TIME_MACHINE && share_is_time_machine(conf, section))
 		return true;
 	return smb_conf_bool(conf, row->scope == GLOBAL ? 0 : section, row->name, row->dflt) ==
 	       row->needed;

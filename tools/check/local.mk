@@ -40,10 +40,12 @@ libcheck_a_SOURCES = \
 	tools/check/nft_conf.c tools/check/nft_conf.h \
 	tools/check/options.c \
 	tools/check/own_findings.c \
+	tools/check/place.c tools/check/place.h \
 	tools/check/problems.c \
 	tools/check/rules.def \
 	tools/check/sbd_conf.c tools/check/sbd_conf.h \
 	tools/check/share_acls.c \
+	tools/check/share_kind.c \
 	tools/check/share_mounts.c \
 	tools/check/shares.c \
 	tools/check/smbd.c tools/check/smbd.h \
@@ -53,7 +55,8 @@ libcheck_a_SOURCES = \
 	tools/check/systemd.c \
 	tools/check/takeover.c \
 	tools/check/votes.c tools/check/votes.h \
-	tools/check/watchdog.c
+	tools/check/watchdog.c \
+	tools/check/write_through.c
 
 # cotdb check
 pkglibexec_PROGRAMS += cotdb-check

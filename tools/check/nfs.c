@@ -2,8 +2,7 @@
 /*
  * nfs.c: judges the exports of ocf:cotdb:nfs, and compares them with the shares and with cotdb's own files (smbd.h).
  *
- * A directory may have several paths, through mounts or a module for CephFS. So each is reduced to its filesystem
- * and its path in that. A child process does all this, because the filesystem may hang.
+ * Directories are compared by their places (place.h). A child process does all this, because the filesystem may hang.
  */
 #include "config.h"
 #include "smbd.h"
@@ -19,6 +18,7 @@
 #include <sys/stat.h>
 #include "daemon/common/reclock_spec.h"
 #include "daemon/samba/share.h"
+#include "place.h"
 #include "tools/common/run.h"
 #include "tools/common/text_list.h"
 #include "tools/nfs_conf/judge.h"
@@ -83,47 +83,7 @@ static void reports_write(struct reports *all)
 	free(all->list);
 }
 
-/* ---- places: "/FILESYSTEM/PATH", without empty parts; the caller's to free ---- */
-
-static char *place_tidy(char *place)
-{
-	char *to = place;
-
-	for (const char *from = place; *from != '\0'; from++)
-		if (from[0] != '/' || (from[1] != '/' && from[1] != '\0'))
-			*to++ = *from;
-	*to = '\0';
-	return place;
-}
-
-/* All CephFS counts as one filesystem */
-static char *place_in_ceph(const char *directory, const char *path)
-{
-	return place_tidy(text_format("/ceph/%s/%s", directory, path));
-}
-
-static const struct mount *mount_of(const struct mounts *mounts, const char *path,
-				    char real[PATH_MAX])
-{
-	if (realpath(path, real) == NULL)
-		mounts_resolve(mounts, path, real);
-	return mounts_find(mounts, real);
-}
-
-/* The source of the kernel's CephFS ends with the directory that is mounted. ceph-fuse does not show that. */
-static char *place_of(const struct mounts *mounts, const char *path)
-{
-	char real[PATH_MAX], *place;
-	const struct mount *m = mount_of(mounts, path, real);
-	char *inner = text_format("%s/%s", m->root, real + strlen(m->directory));
-
-	if (strcmp(m->type, "ceph") == 0 || strncmp(m->type, "fuse.ceph", strlen("fuse.ceph")) == 0)
-		place = place_in_ceph(strchrnul(m->source, '/'), inner);
-	else
-		place = place_tidy(text_format("/%llu/%s", (unsigned long long)m->dev, inner));
-	free(inner);
-	return place;
-}
+/* ---- the places of exports ---- */
 
 static bool is_on_mount(const struct nfs_export *x)
 {
@@ -140,18 +100,6 @@ static char *export_place(const struct mounts *mounts, const struct nfs_export *
 	return is_on_mount(x) ? place_of(mounts, x->path) : NULL;
 }
 
-/* NULL: it is not known, which the rule share-unchecked reports */
-static char *share_place(const struct mounts *mounts, const struct smb_conf *conf, size_t section)
-{
-	char path[PATH_MAX];
-
-	if (share_path(conf, section, path) != SHARE_VFS_CEPH)
-		return path[0] == '/' ? place_of(mounts, path) : NULL;
-	(void)smb_text_expand(smb_conf_text(conf, section, "path", "/"),
-			      conf->sections[section].name, path);
-	return place_in_ceph("", path);
-}
-
 /* ---- the rules ---- */
 
 static const char *name_of(const struct nfs_export *x)
@@ -163,18 +111,17 @@ static const char *name_of(const struct nfs_export *x)
 static void share_judge(const struct search *s, const struct mounts *mounts, size_t section,
 			const struct nfs_exports *e, char *const *places, struct reports *all)
 {
-	const bool has_oplocks = smb_conf_bool(s->conf, section, "oplocks", true);
-	const bool has_posix = smb_conf_bool(s->conf, section, "posix locking", true);
+	const bool has_oplocks = smb_conf_bool(s->conf, section, OPLOCKS, true);
+	const bool has_posix = smb_conf_bool(s->conf, section, POSIX_LOCKING, true);
 	const bool hides_locks = has_oplocks || !has_posix;
 	const bool needs_acls = share_relies_on_acls(s->conf, section) &&
 				!share_turns_on(s->conf, section, REVIEWED_ACLS);
 	char *place = share_has_files(s->conf, section) && (hides_locks || needs_acls)
-			  ? share_place(mounts, s->conf, section)
+			  ? place_of_share(mounts, s->conf, section)
 			  : NULL;
 
 	for (size_t i = 0; place != NULL && i < e->n; i++) {
-		if (places[i] == NULL ||
-		    (!path_is_below(place, places[i]) && !path_is_below(places[i], place)))
+		if (!places_overlap(place, places[i]))
 			continue;
 		if (needs_acls)
 			report(all, CIB_RULE_ACLS_BYPASSED, 0,
@@ -239,7 +186,7 @@ static void path_judge(const struct mounts *mounts, const struct mount *shared,
 		       const struct nfs_export *x, struct reports *all)
 {
 	char real[PATH_MAX];
-	const struct mount *m = mount_of(mounts, x->path, real);
+	const struct mount *m = place_mount_of(mounts, x->path, real);
 	const char *type = m->type;
 	struct stat st;
 
@@ -273,7 +220,7 @@ static void places_judge(const struct search *s, const struct mounts *mounts,
 	const char *const guarded[] = { s->exports, s->lock != NULL ? s->lock : s->exports };
 	char *own[] = { place_of(mounts, guarded[0]), place_of(mounts, guarded[1]) };
 	char **places = allocated(calloc(e->n + 1, sizeof(*places))), real[PATH_MAX];
-	const struct mount *shared = mount_of(mounts, s->exports, real);
+	const struct mount *shared = place_mount_of(mounts, s->exports, real);
 
 	for (size_t i = 0; i < e->n; i++) {
 		const struct nfs_export *x = &e->list[i];
@@ -448,14 +395,22 @@ static bool child_check(int (*work)(const void *), const struct search *s, unsig
 	return r.failure[0] == '\0';
 }
 
+/* The version by which the file is read, for one of nfs_version_find() */
+static unsigned int version_assumed(unsigned int found)
+{
+	return found == 0		      ? NFS_VERSION_KNOWN
+	       : found == NFS_VERSION_UNNAMED ? NFS_VERSION_NEXT
+					      : found;
+}
+
 /* The resolver may hang too, and must not take the other findings with it */
 static void file_check(struct search *s, unsigned int timeout_ms, uint32_t nodeid,
 		       struct cib_findings *f)
 {
 	if (s->version == 0)
 		s->version = nfs_version_find(timeout_ms);
-	if (s->version == 0 || s->version == NFS_VERSION_UNNAMED) {
-		s->version = s->version == 0 ? NFS_VERSION_KNOWN : NFS_VERSION_NEXT;
+	if (s->version != version_assumed(s->version)) {
+		s->version = version_assumed(s->version);
 		cib_findings_add(f, CIB_RULE_NFS_UNCHECKED, nodeid,
 				 "ganesha.nfsd -v prints no version on this node, so the file is "
 				 "read as Ganesha %u would",
@@ -472,6 +427,17 @@ static const char *exports_of(const struct cib_primitive *p)
 	return file != NULL && file[0] == '/' ? file : "";
 }
 
+/* The file of exports of that primitive; "": it has none, or an earlier one has the same */
+static const char *exports_new_at(const struct cib *cib, size_t primitive)
+{
+	const char *file = exports_of(&cib->primitives[primitive]);
+
+	for (size_t i = 0; i < primitive && file[0] != '\0'; i++)
+		if (strcmp(exports_of(&cib->primitives[i]), file) == 0)
+			return "";
+	return file;
+}
+
 void check_nfs(const struct cib *cib, const struct smb_conf *conf, const char *mounts_path,
 	       unsigned int timeout_ms, uint32_t nodeid, struct cib_findings *f)
 {
@@ -482,12 +448,58 @@ void check_nfs(const struct cib *cib, const struct smb_conf *conf, const char *m
 			    .lock = lock != NULL && reclock_spec_is_file(lock) ? strchr(lock, '/')
 									       : NULL };
 
-	for (size_t i = 0; i < cib->n_primitives; i++) {
-		bool is_new = (s.exports = exports_of(&cib->primitives[i]))[0] != '\0';
-
-		for (size_t k = 0; k < i && is_new; k++)
-			is_new = strcmp(exports_of(&cib->primitives[k]), s.exports) != 0;
-		if (is_new)
+	for (size_t i = 0; i < cib->n_primitives; i++)
+		if ((s.exports = exports_new_at(cib, i))[0] != '\0')
 			file_check(&s, timeout_ms, nodeid, f);
+}
+
+/* ---- for setup ---- */
+
+static void places_add(struct nfs_places *found, const struct mounts *mounts, const char *file,
+		       unsigned int timeout_ms)
+{
+	struct nfs_exports e;
+	struct nfs_conf c;
+
+	nfs_conf_read(&c, file, version_assumed(nfs_version_find(timeout_ms)));
+	found->is_complete &= c.refusal[0] == '\0' && !nfs_conf_is_blank(&c);
+	e = nfs_exports_list(&c);
+	found->list =
+	    allocated(reallocarray(found->list, found->n + e.n + 1, sizeof(*found->list)));
+	for (const struct nfs_export *x = e.list; x < e.list + e.n; x++) {
+		char *place = export_place(mounts, x);
+
+		found->is_complete &= place != NULL;
+		found->list[found->n++] = (struct nfs_place){ text_copy(name_of(x)), place };
 	}
+	nfs_exports_free(&e);
+	nfs_conf_free(&c);
+}
+
+struct nfs_places nfs_places_find(const struct cib *cib, const struct mounts *mounts,
+				  unsigned int timeout_ms)
+{
+	struct nfs_places found = { .is_complete = true };
+
+	for (size_t i = 0; i < cib->n_primitives; i++)
+		if (exports_new_at(cib, i)[0] != '\0')
+			places_add(&found, mounts, exports_new_at(cib, i), timeout_ms);
+	return found;
+}
+
+const char *nfs_places_overlap(const struct nfs_places *exports, const char *place)
+{
+	for (size_t i = 0; i < exports->n; i++)
+		if (places_overlap(place, exports->list[i].place))
+			return exports->list[i].path;
+	return NULL;
+}
+
+void nfs_places_free(struct nfs_places *exports)
+{
+	for (size_t i = 0; i < exports->n; i++) {
+		free(exports->list[i].path);
+		free(exports->list[i].place);
+	}
+	free(exports->list);
 }

@@ -21,7 +21,7 @@ struct managed {
 	const char *share; /* the first share on this mount */
 };
 
-static bool is_filesystem(const struct cib_primitive *p)
+bool check_is_filesystem(const struct cib_primitive *p)
 {
 	const char *mount_point = cib_param(p, "directory").text;
 
@@ -37,7 +37,7 @@ const struct cib_primitive *check_mount_resource(const struct cib *cib, const st
 
 	for (const struct cib_primitive *p = cib->primitives;
 	     p < cib->primitives + cib->n_primitives; p++) {
-		if (!is_filesystem(p))
+		if (!check_is_filesystem(p))
 			continue;
 		mounts_resolve(mounts, cib_param(p, "directory").text, mount_point);
 		if (strcmp(mount_point, directory) == 0)
@@ -153,7 +153,7 @@ void check_share_mounts(const struct cib *cib, const struct cib_primitive *smbd,
 	}
 	(void)mounts_read(mounts_path, &mounts);
 	for (size_t i = 0; i < cib->n_primitives; i++) {
-		if (!is_filesystem(&cib->primitives[i]))
+		if (!check_is_filesystem(&cib->primitives[i]))
 			continue;
 		list[n].primitive = i;
 		mounts_resolve(&mounts, cib_param(&cib->primitives[i], "directory").text,

@@ -13,6 +13,10 @@ struct mounts;
 /* The setting that is "no" for local opens */
 #define CLUSTERED_OPENS "ctdb:smbXsrv_open_global.tdb"
 #define MULTICHANNEL	"server multi channel support"
+#define POSIX_LOCKING	"posix locking"
+#define OPLOCKS		"oplocks"
+#define SYNC_ALWAYS	"sync always"
+#define STRICT_SYNC	"strict sync"
 /* The settings with which the admin ends a finding about the old server, and acls-bypassed. They count only in a
  * share's own section: in [global] they would also cover every share that is yet to be made. */
 #define REVIEWED      "cotdb:reviewed"
@@ -58,7 +62,24 @@ size_t *share_acls_find_bypassed(const struct smb_conf *conf, const struct mount
 /* Whether only Windows ACLs protect that share's files */
 bool share_relies_on_acls(const struct smb_conf *conf, size_t section);
 
-/* share_mounts.c: whether that smbd is tied to the resources that mount its shares */
+/* share_kind.c: SHARE_UNDECIDED is Samba's default, which has both leases and POSIX locks */
+enum share_kind { SHARE_UNDECIDED, SHARE_SMB_ONLY, SHARE_MIXED };
+enum share_kind share_kind_of(const struct smb_conf *conf, size_t section);
+/* Whether the admin has to choose a kind for that section */
+bool share_lacks_kind(const struct smb_conf *conf, size_t section);
+/* log: testparm's, for conf */
+void check_share_kinds(const struct smb_conf *conf, const char *log, uint32_t nodeid,
+		       struct cib_findings *f);
+
+/* write_through.c: whether the share's filesystem may hold an acknowledged write only in this node's memory */
+bool share_lacks_write_through(const struct cib *cib, const struct mounts *mounts,
+			       const struct smb_conf *conf, size_t section);
+void check_write_through(const struct cib *cib, const struct smb_conf *conf, const char *log,
+			 const char *mounts_path, uint32_t nodeid, struct cib_findings *f);
+
+/* share_mounts.c: whether that is an ocf:heartbeat:Filesystem with an absolute "directory" */
+bool check_is_filesystem(const struct cib_primitive *p);
+/* Checks whether that smbd is tied to the resources that mount its shares */
 void check_share_mounts(const struct cib *cib, const struct cib_primitive *smbd,
 			const struct smb_conf *conf, const char *mounts_path,
 			struct cib_findings *f);
@@ -84,6 +105,22 @@ void check_lock_exposure(const struct cib *cib, const struct smb_conf *conf,
  * /proc/self/mountinfo. The filesystem gets timeout_ms. */
 void check_nfs(const struct cib *cib, const struct smb_conf *conf, const char *mounts_path,
 	       unsigned int timeout_ms, uint32_t nodeid, struct cib_findings *f);
+
+struct nfs_places {
+	struct nfs_place {
+		char *path,
+		    *place; /* as in the file, and as in place.h; place NULL: it is not known */
+	} * list;
+	size_t n;
+	bool is_complete; /* all files of exports were read, and all places are known */
+};
+/* The exports of ocf:cotdb:nfs, which are the caller's until nfs_places_free(). Like place.h, it is for a child process.
+ * timeout_ms: for Ganesha to print its version */
+struct nfs_places nfs_places_find(const struct cib *cib, const struct mounts *mounts,
+				  unsigned int timeout_ms);
+/* Lends the path of an export that overlaps the place; NULL: none does */
+const char *nfs_places_overlap(const struct nfs_places *exports, const char *place);
+void nfs_places_free(struct nfs_places *exports);
 
 /* takeover.c: what the registry grants, and the single server before it did not; log: testparm's, for conf. In the
  * background only write lists and "copy" are checked, and the old smb.conf is loaded only for a suspect share.
@@ -112,6 +149,8 @@ void check_databases_agree(const struct cib *cib, struct json_object *statuses,
  * have different ids for one of its files; version: as for check_shares() */
 void check_handles(const struct smb_conf *conf, size_t section, bool has_local_ids,
 		   const char *version, uint32_t nodeid, struct cib_findings *f);
+/* Whether the module fruit sets the share up for durable handles, whatever its settings say (fruit_connect()) */
+bool share_is_time_machine(const struct smb_conf *conf, size_t section);
 /* Calls found() for each setting that rules out persistent handles on that share; the texts are lent until it returns */
 typedef void handles_obstacle(const char *name, const char *value, const char *fix, void *arg);
 void handles_obstacles_find(const struct smb_conf *conf, size_t section, handles_obstacle *found,

@@ -242,6 +242,16 @@ static void smbd_write(struct migrate_writer *w)
 	(void)setting_param(w, p, "port", MIGRATE_PORT, migrate_port);
 	if (w->carried.smb_conf != NULL)
 		migrate_param(w, p, NULL, "config", w->carried.smb_conf);
+	migrate_comment(w, "Before you start it, give each share these settings. cotdb check names "
+			   "the shares that lack them, and prints the commands:");
+	migrate_comment(w,
+			"    sync always = yes     acknowledged writes survive the loss of a node, "
+			"but each waits for the disk");
+	migrate_comment(w, "    posix locking = no    if only SMB clients use its files: they keep "
+			   "their locks in a move");
+	migrate_comment(w,
+			"    oplocks = no          instead, if NFS clients or local programs use "
+			"its files too");
 	migrate_comment(w, "It stays stopped until the databases are imported.");
 	migrate_write_plan(w, &plan);
 }

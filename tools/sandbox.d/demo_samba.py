@@ -18,7 +18,7 @@ PATIENCE = 30       # seconds until a client has to work again
 
 
 def adapt() -> None:
-    say("The nodes share one kernel, so Samba must not use its locks: what works then works by cotdb.\n"
+    say("The nodes share one kernel, so Samba must not use its notifications: what works then works by cotdb.\n"
         "The demo also takes its times from a log file, for which cotdb restarts.")
     settings = [("global", *line.split(" = ")) for line in smbd.NO_KERNEL_CONF.splitlines()]
     if load_conf()["persistent_handles"]:

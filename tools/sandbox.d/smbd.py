@@ -4,8 +4,8 @@ filesystem, one user. As a clone under Pacemaker (with a Filesystem below and ad
 started directly.
 
 All nodes share one kernel, so file locks, oplocks, share modes and inotify would work between them
-with no daemon at all: smb.conf turns the kernel's off, and what works then works by the daemon. On a real
-filesystem each node has a mount of its own, so Samba keeps its defaults there."""
+with no daemon at all. The shares have the locking and write-through that `cotdb setup` gives them, which use none of the
+kernel's locks, and smb.conf turns inotify off. So what works, works by the daemon."""
 from __future__ import annotations      # Debian 11 has Python 3.9
 
 import functools
@@ -43,15 +43,14 @@ printcap name = /dev/null
 server min protocol = NT1
 client min protocol = NT1
 """ + NO_MULTICHANNEL
-NO_KERNEL_CONF = """posix locking = no
-kernel oplocks = no
-kernel share modes = no
-kernel change notify = no
-"""
-SMB_CONF = GLOBAL_CONF + NO_KERNEL_CONF + "".join(f"\n[{share}]\npath = /clusterfs/{share}\nread only = no\n"
-                                                  for share in SHARES)
+# What setup gives each new share; samba/share-kinds compares them. In [global], they also reach the shares that tests add.
+WRITE_THROUGH = "sync always = yes\n"
+SHARE_CONF = "posix locking = no\n" + WRITE_THROUGH
+NO_KERNEL_CONF = "kernel change notify = no\n"
+SMB_CONF = GLOBAL_CONF + SHARE_CONF + NO_KERNEL_CONF + "".join(
+    f"\n[{share}]\npath = /clusterfs/{share}\nread only = no\n" for share in SHARES)
 
-# Behind it, for `up --persistent-handles`. These need the kernel's locks off, too.
+# Behind it, for `up --persistent-handles`
 PERSISTENT_CONF = f"""
 [global]
 persistent handles = yes
@@ -103,7 +102,9 @@ def conf_on(real: filesystem.Filesystem, persistent_handles: bool) -> str:
     shares = "".join("\n" + real.share(share) for share in SHARES)
     if persistent_handles:      # doc/configure.md does not recommend both
         shares = shares.replace("fileid:nolock_paths = .", "")
-    return GLOBAL_CONF + NO_KERNEL_CONF * persistent_handles + "".join(file_ids) + shares
+    text = GLOBAL_CONF + SHARE_CONF + "".join(file_ids) + shares
+    has_replicas = isinstance(real, filesystem.GlusterFS) and not real.uses_module and real.conf["n"] > 1
+    return text.replace(WRITE_THROUGH, "") if has_replicas else text
 
 
 def write_node(folder: str, persistent_handles: bool = False, local_opens: bool = False,

@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include "lib/fd.h"
 #include "lib/monotonic.h"
+#include "tools/common/name.h"
 #include "tools/common/run.h"
 
 #define QUERY_MS 30000U
@@ -142,6 +143,14 @@ bool command_exists(const char *name)
 			return true;
 		path += len + (path[len] == ':');
 	}
+	return false;
+}
+
+bool texts_have_name(const struct texts *list, const char *name)
+{
+	for (size_t i = 0; i < list->n; i++)
+		if (name_equal(list->text[i], name))
+			return true;
 	return false;
 }
 

@@ -27,14 +27,17 @@ cotdb_setup_SOURCES = \
 	tools/setup/registry.h \
 	tools/setup/registry_continuous.c \
 	tools/setup/registry_global.c \
+	tools/setup/registry_kinds.c \
 	tools/setup/registry_mounts.c \
 	tools/setup/registry_shares.c \
 	tools/setup/registry_write.c \
+	tools/setup/registry_write_through.c \
 	tools/setup/report.c \
 	tools/setup/request.c \
 	tools/setup/resources.c \
 	tools/setup/restart.c \
 	tools/setup/setup.h \
+	tools/setup/share_close.c \
 	tools/setup/sid.c \
 	tools/setup/storage.c \
 	tools/setup/takeover.c \

@@ -171,9 +171,10 @@ static int samba_configure(struct setup *s)
 
 static void setup_free(struct setup *s)
 {
-	struct texts *lists[] = { &s->voters,  &s->servers,	   &s->services,   &s->peers,
-				  &s->by_hand, &s->undo.to_delete, &s->refusals,   &s->plan,
-				  &s->kept,    &s->notes,	   &s->continuous, &s->reached };
+	struct texts *lists[] = { &s->voters,	&s->servers,	    &s->services,   &s->peers,
+				  &s->by_hand,	&s->undo.to_delete, &s->refusals,   &s->plan,
+				  &s->kept,	&s->notes,	    &s->continuous, &s->reached,
+				  &s->smb_only, &s->mixed };
 
 	for (size_t i = 0; i < COUNT(lists); i++)
 		texts_free(lists[i]);

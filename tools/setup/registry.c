@@ -6,6 +6,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include "daemon/samba/share.h"
 #include "takeover.h"
 #include "tools/common/name.h"
 #include "tools/common/run.h"
@@ -122,6 +123,60 @@ bool samba_has_setting(const char *name)
 	return is_known;
 }
 
+bool *registry_choices_find(const struct setup *s, const struct smb_conf *conf, const char *name)
+{
+	enum samba_origin *now = samba_origins_find(conf, s->registry.log, name);
+	enum samba_origin *old = samba_origins_find(conf, s->old.all.log, name);
+	bool *is_chosen = allocated(calloc(conf->n_sections + 1, sizeof(*is_chosen)));
+
+	for (size_t i = 0; i < conf->n_sections; i++)
+		is_chosen[i] = is_chosen[0] || now[i] != SAMBA_NOT_SET || old[i] != SAMBA_NOT_SET;
+	free(old);
+	free(now);
+	return is_chosen;
+}
+
+/* The trial of a take-over on a finished cluster has only the old server's shares, as they were then */
+static bool is_trial(const struct setup *s)
+{
+	return s->stage == SETUP_DONE && s->registry.text == NULL;
+}
+
+size_t registry_share_named(struct setup *s, const struct smb_conf *conf, const char *option,
+			    const char *share, struct registry_changes *changes)
+{
+	const struct registry_change *change = registry_change_find(changes, share);
+	const size_t section = samba_section_find(conf, share);
+	char *refusal = NULL;
+
+	if (section == 0 && is_trial(s))
+		return 0;
+	if (section == 0 || !share_has_files(conf, section))
+		refusal = text_format("%s %s: there is no such file share; add it with --share",
+				      option, share);
+	else if (samba_index_find(&s->registry.own_index, share) == 0 &&
+		 (change == NULL || !change->is_new))
+		refusal = text_format("[%s] is in smb.conf, not in the registry; give it the "
+				      "settings there, as shares.md and handles.md say",
+				      share);
+	else
+		return section;
+	texts_add_once(&s->refusals, refusal);
+	free(refusal);
+	return 0;
+}
+
+void registry_kept_add(struct setup *s, struct texts *shares, const char *text)
+{
+	char *names = texts_join(shares, "], ["), *line = text_format("[%s]: %s", names, text);
+
+	if (shares->n > 0 && !is_trial(s))
+		kept_add_once(s, line);
+	free(line);
+	free(names);
+	texts_free(shares);
+}
+
 char *section_text(const char *name, const struct layout_pairs *pairs, const char *between)
 {
 	struct texts lines = { .n = 0 };
@@ -182,10 +237,20 @@ struct registry_change *registry_change_of(struct registry_changes *changes, con
 	return &changes->of[changes->n++];
 }
 
+bool registry_change_has(const struct registry_change *change, const char *name)
+{
+	for (size_t i = 0; i < change->pairs.n; i++)
+		if (smb_name_equal(change->pairs.pair[i].name, name))
+			return true;
+	return false;
+}
+
 void registry_changes_free(struct registry_changes *changes)
 {
-	for (size_t i = 0; i < changes->n; i++)
+	for (size_t i = 0; i < changes->n; i++) {
 		layout_pairs_free(&changes->of[i].pairs);
+		free(changes->of[i].effect);
+	}
 	free(changes->of);
 	json_object_put(changes->places);
 	*changes = (struct registry_changes){ .n = 0 };
@@ -267,6 +332,7 @@ static void change_plan(struct setup *s, const struct registry_change *change)
 void registry_plan(struct setup *s)
 {
 	struct registry_changes changes = { .n = 0 };
+	struct texts to_close = { .n = 0 };
 
 	if (s->stage == SETUP_DONE && s->registry.text == NULL) {
 		texts_add(&s->plan, "registry: when cotdb is active, add what is missing");
@@ -276,6 +342,10 @@ void registry_plan(struct setup *s)
 	}
 	for (size_t i = 0; i < changes.n; i++)
 		change_plan(s, &changes.of[i]);
+	write_through_plan(s, &changes);
+	shares_to_close_find(s, &changes, &to_close);
+	shares_close_plan(s, &to_close);
+	texts_free(&to_close);
 	mount_lists_plan(s);
 	sid_plan(s);
 	if (s->takeover.is_conf_usable && (changes.n > 0 || s->registry.text == NULL))

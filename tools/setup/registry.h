@@ -15,7 +15,8 @@ struct registry_change {
 	bool is_new;
 	struct layout_pairs pairs; /* to be set */
 	const char *deleted;	   /* one of the pairs that is deleted instead; may be NULL */
-	const char *effect;	   /* for the plan, with the section as its subject; may be NULL */
+	char *effect;		   /* for the plan, with the section as its subject; may be NULL */
+	bool closes_share;	   /* its locking changes */
 };
 
 struct registry_changes {
@@ -36,6 +37,7 @@ static inline size_t registry_batch_size(const struct registry_changes *changes,
 struct registry_change *registry_change_of(struct registry_changes *changes, const char *section);
 /* NULL: the section has no change yet */
 struct registry_change *registry_change_find(struct registry_changes *changes, const char *section);
+bool registry_change_has(const struct registry_change *change, const char *name);
 void registry_changes_free(struct registry_changes *changes);
 /* The section's text, with "\n\t" between the settings as smb.conf has it, or with " " on one line; the caller's to
  * free() */
@@ -46,6 +48,14 @@ char *registry_changes_text(const struct registry_change *changes, size_t n);
 int registry_changes_write(struct setup *s, const struct registry_changes *changes);
 /* Whether the installed Samba knows that setting */
 bool samba_has_setting(const char *name);
+/* For each section of conf, whether the admin has written that setting there or in [global], even with its default
+ * value. The server that is taken over counts, too. The caller frees the result. */
+bool *registry_choices_find(const struct setup *s, const struct smb_conf *conf, const char *name);
+/* The section of a share that an option names; 0: setup cannot change it, and has refused */
+size_t registry_share_named(struct setup *s, const struct smb_conf *conf, const char *option,
+			    const char *share, struct registry_changes *changes);
+/* Names these shares in s->kept, if there are any, and empties the list */
+void registry_kept_add(struct setup *s, struct texts *shares, const char *text);
 
 /* Adds at most one change. parts: a set of enum global_part */
 void global_compare(struct setup *s, unsigned int parts, struct registry_changes *changes);
@@ -53,11 +63,24 @@ void global_compare(struct setup *s, unsigned int parts, struct registry_changes
 void shares_compare(struct setup *s, struct registry_changes *changes);
 void mount_lists_compare(struct setup *s, struct registry_changes *changes);
 void mount_lists_plan(struct setup *s);
-/* conf: with the shares that changes adds */
+/* For these three, conf has the shares that changes adds, too */
+void kinds_compare(struct setup *s, const struct smb_conf *conf, struct registry_changes *changes);
+void write_through_compare(struct setup *s, const struct smb_conf *conf,
+			   struct registry_changes *changes);
 void continuous_shares_compare(struct setup *s, const struct smb_conf *conf,
 			       struct registry_changes *changes);
 void continuous_global_compare(const struct setup *s, struct layout_pairs *pairs);
 /* Whether --continuous gives that share persistent handles */
 bool continuous_is_persistent(const struct setup *s, const char *share);
+/* Names the price, if a change turns write-through on */
+void write_through_plan(struct setup *s, const struct registry_changes *changes);
+
+/* share_close.c */
+void shares_to_close_find(const struct setup *s, const struct registry_changes *changes,
+			  struct texts *shares);
+void shares_close_plan(struct setup *s, const struct texts *shares);
+/* As registry_changes_write(), and returns when the clients that were connected to these shares are gone */
+int shares_close_and_write(struct setup *s, const struct texts *shares,
+			   const struct registry_changes *changes);
 
 #endif

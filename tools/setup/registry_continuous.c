@@ -12,12 +12,9 @@
 #include <stdlib.h>
 #include "daemon/samba/share_root.h"
 #include "tools/check/smbd.h"
-#include "tools/common/name.h"
-#include "tools/smb_conf/load.h"
 
 #define PERSISTENT "persistent handles"
 #define AVAILABLE  "continuous availability"
-#define POSIX	   "posix locking"
 #define LOCKS	   "; its clients' locks and those of NFS or local programs will ignore each other"
 
 /* Each value is the opposite of Samba's default */
@@ -27,19 +24,11 @@ static const struct {
 	bool is_for_persistent;
 } settings[] = {
 	/* sync_file(), pwrite_fsync_write_done() */
-	{ "sync always", true, false },
+	{ SYNC_ALWAYS, true, false },
 	/* A durable handle with locks needs this, too (vfs_default_durable_cookie()) */
-	{ POSIX, false, false },
+	{ POSIX_LOCKING, false, false },
 	{ AVAILABLE, true, true },
 };
-
-static bool is_asked_for(const struct setup *s, const char *share)
-{
-	for (size_t i = 0; i < s->continuous.n; i++)
-		if (name_equal(s->continuous.text[i], share))
-			return true;
-	return false;
-}
 
 static bool is_persistent(const struct setup *s)
 {
@@ -54,7 +43,7 @@ void continuous_read(struct setup *s)
 
 bool continuous_is_persistent(const struct setup *s, const char *share)
 {
-	return is_persistent(s) && is_asked_for(s, share);
+	return is_persistent(s) && texts_have_name(&s->continuous, share);
 }
 
 /* smbd reads the global setting when it opens its databases (locking_init_internal(), brl_init()). An admin who has set
@@ -78,7 +67,7 @@ bool continuous_explains(const struct setup *s, const char *section, const char 
 		return is_persistent(s) && is_same(value, "Yes");
 	for (size_t i = 0; i < COUNT(settings); i++)
 		if (strcmp(name, settings[i].name) == 0)
-			return is_asked_for(s, section) &&
+			return texts_have_name(&s->continuous, section) &&
 			       is_same(value, settings[i].value ? "Yes" : "No");
 	return false;
 }
@@ -87,17 +76,6 @@ void continuous_global_compare(const struct setup *s, struct layout_pairs *pairs
 {
 	if (is_persistent(s) && registry_setting(s, PERSISTENT, NULL) == NULL)
 		layout_set(pairs, PERSISTENT, "yes");
-}
-
-/* Whether the admin has written that setting, in the share or in [global]; log may be NULL */
-static bool log_has_posix_locking(const char *log, const char *share)
-{
-	struct samba_line line = { .rest = log != NULL ? log : "", .section = "global" };
-
-	while (samba_line_next(&line, POSIX))
-		if (name_equal(line.section, share) || name_equal(line.section, "global"))
-			return true;
-	return false;
 }
 
 struct candidate {
@@ -112,7 +90,8 @@ static void obstacle_refuse(const char *cause, const char *value, const char *fi
 {
 	const struct candidate *c = arg;
 
-	if (strcmp(cause, PERSISTENT) != 0 && (strcmp(cause, POSIX) != 0 || c->sets_posix_locking))
+	if (strcmp(cause, PERSISTENT) != 0 &&
+	    (strcmp(cause, POSIX_LOCKING) != 0 || c->sets_posix_locking))
 		setup_refuse(c->s, "[%s] cannot be continuously available with \"%s = %s\"; %s",
 			     c->share, cause, value, fix);
 }
@@ -123,35 +102,21 @@ static void setting_add(const struct setup *s, const char *share, const char *na
 	struct registry_change *change = registry_change_of(changes, share);
 
 	layout_set(&change->pairs, name, value);
-	change->effect = is_persistent(s)
-			     ? "gets persistent handles, which Samba calls experimental" LOCKS
-			     : "writes through, but gets no persistent handles" LOCKS;
+	free(change->effect);
+	change->effect = text_copy(
+	    is_persistent(s) ? "gets persistent handles, which Samba calls experimental" LOCKS
+			     : "writes through, but gets no persistent handles" LOCKS);
 }
 
 static void share_compare(struct setup *s, const struct smb_conf *conf, const char *share,
-			  struct registry_changes *changes)
+			  const bool *sets_posix_locking, struct registry_changes *changes)
 {
-	const struct registry_change *change = registry_change_find(changes, share);
-	const size_t section = samba_section_find(conf, share);
+	const size_t section = registry_share_named(s, conf, "--continuous", share, changes);
 	const size_t in_own = samba_index_find(&s->registry.own_index, share);
-	struct candidate candidate = { s, share,
-				       log_has_posix_locking(s->registry.log, share) ||
-					   log_has_posix_locking(s->old.all.log, share) };
+	struct candidate candidate = { s, share, sets_posix_locking[section] };
 
-	/* The trial of a take-over has only the old server's shares */
-	if (section == 0 && s->stage == SETUP_DONE && s->registry.text == NULL)
+	if (section == 0)
 		return;
-	if (section == 0 || !share_has_files(conf, section)) {
-		setup_refuse(s, "--continuous %s: there is no such file share; add it with --share",
-			     share);
-		return;
-	}
-	if (in_own == 0 && (change == NULL || !change->is_new)) {
-		setup_refuse(
-		    s, "[%s] is in smb.conf, not in the registry; see handles.md, \"smb.conf\"",
-		    share);
-		return;
-	}
 	handles_obstacles_find(conf, section, obstacle_refuse, &candidate);
 	/* A persistent handle needs the same file id on all nodes (share_root.c) */
 	if (is_persistent(s) && in_own != 0 &&
@@ -169,8 +134,12 @@ static void share_compare(struct setup *s, const struct smb_conf *conf, const ch
 void continuous_shares_compare(struct setup *s, const struct smb_conf *conf,
 			       struct registry_changes *changes)
 {
-	for (size_t i = 0; i < s->continuous.n; i++)
-		share_compare(s, conf, s->continuous.text[i], changes);
+	bool *sets_posix_locking =
+	    s->continuous.n > 0 ? registry_choices_find(s, conf, POSIX_LOCKING) : NULL;
+
+	for (size_t i = 0; sets_posix_locking != NULL && i < s->continuous.n; i++)
+		share_compare(s, conf, s->continuous.text[i], sets_posix_locking, changes);
+	free(sets_posix_locking);
 }
 
 void continuous_notes_add(struct setup *s)

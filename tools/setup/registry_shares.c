@@ -163,6 +163,15 @@ static char *present_text(const struct setup *s, const struct registry_changes *
 			    "\n\t");
 }
 
+/* The settings for locks and writes. conf has the shares that changes adds, too. */
+static void protections_compare(struct setup *s, const struct smb_conf *conf,
+				struct registry_changes *changes)
+{
+	continuous_shares_compare(s, conf, changes);
+	kinds_compare(s, conf, changes);
+	write_through_compare(s, conf, changes);
+}
+
 /* Whether a root may be local depends on all other shares */
 static void missing_add(struct setup *s, const struct smb_conf *now, const char *now_text,
 			const struct setup_share *const *missing, size_t n,
@@ -198,7 +207,7 @@ static void missing_add(struct setup *s, const struct smb_conf *now, const char 
 				   !continuous_is_persistent(s, missing[i]->name),
 			       &change->pairs);
 	}
-	continuous_shares_compare(s, &then, changes);
+	protections_compare(s, &then, changes);
 	share_roots_free(roots);
 	smb_conf_free(&then);
 	texts_free(&all);
@@ -229,7 +238,7 @@ void shares_compare(struct setup *s, struct registry_changes *changes)
 	if (n > 0)
 		missing_add(s, &now, text, missing, n, changes);
 	else
-		continuous_shares_compare(s, &now, changes);
+		protections_compare(s, &now, changes);
 	samba_index_free(&index);
 	smb_conf_free(&now);
 	free(text);
@@ -238,19 +247,26 @@ void shares_compare(struct setup *s, struct registry_changes *changes)
 int registry_write_shares(struct setup *s)
 {
 	struct registry_changes changes = { .n = 0 };
+	struct texts to_close = { .n = 0 };
 	int code = 0;
 
 	shares_compare(s, &changes);
+	shares_to_close_find(s, &changes, &to_close);
+	for (size_t i = 0; i < changes.n; i++)
+		s->changes_shares |= !changes.of[i].is_new;
 	if (s->refusals.n > 0)
 		code = tool_fail(s->t, TOOL_EXIT_FAILED, "%s", s->refusals.text[0]);
 	if (code == 0 && changes.n > 0 && s->takeover.has_served)
 		code = takeover_share_permissions(s);
-	if (code == 0 && changes.n > 0)
+	if (code == 0 && to_close.n > 0)
+		code = shares_close_and_write(s, &to_close, &changes);
+	else if (code == 0 && changes.n > 0)
 		code = registry_changes_write(s, &changes);
 	if (code == 0 && changes.n == 1)
 		report_step(s, "the share [%s] is in the registry", changes.of->section);
 	else if (code == 0 && changes.n > 1)
 		report_step(s, "%zu shares are in the registry", changes.n);
+	texts_free(&to_close);
 	registry_changes_free(&changes);
 	return code;
 }

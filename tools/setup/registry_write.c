@@ -123,14 +123,6 @@ static int list_store(struct list *l, int error, struct cotdb_transaction *t, co
 	return error;
 }
 
-static bool change_has(const struct registry_change *change, const char *name)
-{
-	for (size_t i = 0; i < change->pairs.n; i++)
-		if (smb_name_equal(change->pairs.pair[i].name, name))
-			return true;
-	return false;
-}
-
 /* Adds the settings of a record. The change replaces those of the live one, and drops what it deletes from its own. */
 static int settings_add(struct list *to, struct slice record, const struct registry_change *change,
 			bool is_live)
@@ -147,7 +139,7 @@ static int settings_add(struct list *to, struct slice record, const struct regis
 		if (cursor_skip(&c, strnlen(name, c.left) + 1 + sizeof(uint32_t)) ||
 		    cursor_le32(&c, &len) || cursor_skip(&c, len))
 			return -EBADMSG;
-		if (is_live ? change_has(change, name)
+		if (is_live ? registry_change_has(change, name)
 			    : change->deleted != NULL && smb_name_equal(name, change->deleted))
 			continue;
 		(void)fwrite(name, (size_t)((const char *)c.p - name), 1, to->out);

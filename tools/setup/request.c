@@ -97,12 +97,30 @@ static const char *voter_add(struct setup *s, const char *text)
 	return NULL;
 }
 
-static const char *continuous_add(struct setup *s, const char *text)
+static const char *share_name_add(const struct setup *s, struct texts *list, const char *text)
 {
 	if (*text == '\0' || strchr(text, '=') != NULL)
 		return "give only a share's name; --share NAME=PATH adds a new share";
-	texts_add_once(&s->continuous, text);
+	texts_add_once(list, text);
+	if (texts_have_name(&s->mixed, text) &&
+	    (texts_have_name(&s->smb_only, text) || texts_have_name(&s->continuous, text)))
+		return "a share cannot be mixed and also SMB-only or continuously available";
 	return text_fault(text);
+}
+
+static const char *continuous_add(struct setup *s, const char *text)
+{
+	return share_name_add(s, &s->continuous, text);
+}
+
+static const char *smb_only_add(struct setup *s, const char *text)
+{
+	return share_name_add(s, &s->smb_only, text);
+}
+
+static const char *mixed_add(struct setup *s, const char *text)
+{
+	return share_name_add(s, &s->mixed, text);
 }
 
 /* Reads an option that may be given several times. The parser has checked the words, and keeps only the last value. */
@@ -174,9 +192,10 @@ int request_read(struct setup *s)
 	    (code = tool_allow_only(t, ~TOOL_SET(old_server), "without --take-over")) != 0)
 		return code;
 	if (s->is_local &&
-	    (code = tool_allow_only(
-		 t, ~(TOOL_SET(continuous) | TOOL_SET(old_server) | TOOL_SET(keep_connections)),
-		 "with --local")) != 0)
+	    (code = tool_allow_only(t,
+				    ~(TOOL_SET(continuous) | TOOL_SET(smb_only) | TOOL_SET(mixed) |
+				      TOOL_SET(old_server) | TOOL_SET(keep_connections)),
+				    "with --local")) != 0)
 		return code;
 	if (output != NULL && !s->is_pcs && strcmp(output, "crm") != 0)
 		return tool_fail(t, TOOL_EXIT_USAGE, "--output must be crm or pcs");
@@ -184,6 +203,8 @@ int request_read(struct setup *s)
 		return tool_fail(t, TOOL_EXIT_USAGE, "--output cannot be used without --dry-run");
 	if ((code = names_read(s)) != 0 || (code = values_read(s, "--share", share_add)) != 0 ||
 	    (code = values_read(s, "--continuous", continuous_add)) != 0 ||
+	    (code = values_read(s, "--smb-only", smb_only_add)) != 0 ||
+	    (code = values_read(s, "--mixed", mixed_add)) != 0 ||
 	    (code = values_read(s, "--address", address_add)) != 0)
 		return code;
 	return values_read(s, "--voter", voter_add);
@@ -192,6 +213,12 @@ int request_read(struct setup *s)
 bool request_is_complete(const struct setup *s)
 {
 	return s->t->option[TOOL_OPTION_name] != NULL && (s->n_shares > 0 || s->is_takeover);
+}
+
+bool request_is_plain(const struct setup *s)
+{
+	return s->n_shares + s->continuous.n + s->smb_only.n + s->mixed.n + s->addresses.n == 0 &&
+	       s->realm == NULL && !s->keeps_connections && s->t->option[TOOL_OPTION_voter] == NULL;
 }
 
 int request_check(struct setup *s)

@@ -46,7 +46,7 @@ void restart_plan(struct setup *s)
 int smbd_reload(struct setup *s)
 {
 	if (s->holds_smbd || s->restarts_smbd ||
-	    (s->continuous.n == 0 && !s->turns_off_multichannel && !s->deletes_mount_lists &&
+	    (s->continuous.n == 0 && !s->turns_off_multichannel && !s->changes_shares &&
 	     !unfinished_is_continued(s)))
 		return 0;
 	return command_change(s, WORDS("smbcontrol", "all", "reload-config"), NULL);

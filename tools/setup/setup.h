@@ -136,7 +136,7 @@ struct setup {
 	const char *realm; /* NULL: no domain */
 	struct setup_share share[SETUP_MOST];
 	size_t n_shares;
-	struct texts continuous; /* names of shares */
+	struct texts continuous, smb_only, mixed; /* names of shares */
 	bool keeps_connections;
 	struct service_addresses addresses;
 	struct texts voters; /* those that were named, and those that are found */
@@ -149,6 +149,7 @@ struct setup {
 	enum setup_stage stage;
 	struct setup_owned owned;
 	bool is_cotdb_active;	   /* on this node, at the beginning */
+	bool may_be_repeated;	   /* an interrupted command may have been this one */
 	bool holds_smbd;	   /* until the registry is written */
 	bool may_change_ids;	   /* of files: no smbd runs, or is about to */
 	bool samba_has_persistent; /* persistent handles; false without --continuous */
@@ -174,6 +175,7 @@ struct setup {
 	bool adds_resources, makes_lock_directory;
 	bool writes_conf; /* smb.conf of this node */
 	bool is_joining, sets_winbindd, restarts_smbd, turns_off_multichannel;
+	bool changes_shares; /* that exist; known only once they are written */
 	bool deletes_mount_lists, keeps_mount_lists; /* those of release 0.5 */
 	char *password;				     /* for the join; NULL: it is in a file */
 	char *authentication_copy;		     /* the path at which net reads that file */
@@ -198,6 +200,8 @@ struct setup {
 int request_read(struct setup *s);
 /* Whether the options name a server and its shares */
 bool request_is_complete(const struct setup *s);
+/* Whether no option asks for anything, so that the run is to bring the whole cluster up to date */
+bool request_is_plain(const struct setup *s);
 /* Checks that the options are enough for this cluster */
 int request_check(struct setup *s);
 /* These are for a shell, and the caller's to free(): this run's command, and the one for its part on another node */
@@ -386,6 +390,10 @@ char *registry_veto_add(const char *list, const char *name);
 /* When the registry is complete: records that no list of release 0.5 is left, if that is so */
 int mount_lists_end(struct setup *s);
 
+/* registry_kinds.c */
+/* Whether an option that names the section's kind decides that setting */
+bool kinds_explain(const struct setup *s, const char *section, const char *name);
+
 /* registry_continuous.c */
 /* Asks the installed Samba what it can do */
 void continuous_read(struct setup *s);
@@ -477,6 +485,8 @@ void kept_add_once(struct setup *s, const char *text);
 /* Adds one step for all that is in the list, if anything is */
 void plan_add_list(struct setup *s, const char *step, const struct texts *list);
 bool texts_have(const struct texts *list, const char *text);
+/* The same for the name of a share, whatever its case */
+bool texts_have_name(const struct texts *list, const char *name);
 /* The caller frees the result. */
 char *texts_join(const struct texts *list, const char *between);
 void texts_free(struct texts *list);

@@ -58,6 +58,11 @@ static bool is_off(const struct samba_difference *d)
 	return is_same(d->after, "No");
 }
 
+static bool is_on(const struct samba_difference *d)
+{
+	return is_same(d->after, "Yes");
+}
+
 static bool is_zero(const struct samba_difference *d)
 {
 	return strcmp(d->after, "0") == 0;
@@ -72,6 +77,7 @@ static const struct {
 	{ "fileid:algorithm", is_new, "is set" },
 	{ "getwd cache", is_off, "is turned off" },
 	{ MULTICHANNEL, is_off, "is turned off" },
+	{ SYNC_ALWAYS, is_on, "is turned on" },
 	{ SHARE_ROOT_SETTING, is_root_only, "is set" },
 	{ "veto files", hides_lock, "hides cotdb's own files" },
 	{ USERSHARES, is_zero, "becomes 0" },
@@ -137,6 +143,7 @@ static bool difference_accept(struct proof *p, const struct samba_difference *d)
 	if (takeover_leaves_out(d->name) || strcmp(d->name, SMB_SID_SETTING) == 0 ||
 	    strcmp(d->name, SMB_COPIED_SETTING) == 0 || strcmp(d->name, DOMAIN_DNS_SETTING) == 0 ||
 	    strcmp(d->name, NONLOCAL_SETTING) == 0 || strcmp(d->name, PER_USER_SETTING) == 0 ||
+	    kinds_explain(p->s, d->section, d->name) ||
 	    continuous_explains(p->s, d->section, d->name, d->after))
 		return true;
 	if (takeover_is_cluster_change(d))

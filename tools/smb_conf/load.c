@@ -69,6 +69,29 @@ bool samba_line_next_variable_include(struct samba_line *line)
 	return false;
 }
 
+static bool is_global(const struct samba_line *line)
+{
+	return smb_name_equal(line->section, "global") || smb_name_equal(line->section, "globals");
+}
+
+enum samba_origin *samba_origins_find(const struct smb_conf *conf, const char *log,
+				      const char *name)
+{
+	enum samba_origin *origins = allocated(calloc(conf->n_sections + 1, sizeof(*origins)));
+	struct samba_line line = { .rest = log != NULL ? log : "", .section = "global" };
+	struct samba_index index = samba_index_make(conf);
+
+	while (samba_line_next(&line, name)) {
+		const size_t section = samba_index_find(&index, line.section);
+
+		if (section != 0 || is_global(&line))
+			origins[section] =
+			    line.is_from_registry ? SAMBA_IN_REGISTRY : SAMBA_IN_FILE;
+	}
+	samba_index_free(&index);
+	return origins;
+}
+
 /* testparm's output with the log level that is configured. Takes the output; the result is the caller's to free(). */
 static char *with_log_level(char *output, const char *log)
 {
@@ -84,8 +107,7 @@ static char *with_log_level(char *output, const char *log)
 	while (samba_line_next(&line, NULL)) {
 		if ((!smb_name_equal(line.name, "log level") &&
 		     !smb_name_equal(line.name, "debuglevel")) ||
-		    (!smb_name_equal(line.section, "global") &&
-		     !smb_name_equal(line.section, "globals")))
+		    !is_global(&line))
 			continue;
 		free(setting);
 		setting = text_format(LOG_LEVEL "%s\n", line.value);

@@ -57,4 +57,11 @@ bool samba_line_next(struct samba_line *line, const char *name);
 /* The same for an include whose file depends on the client, so that testparm cannot show its effect */
 bool samba_line_next_variable_include(struct samba_line *line);
 
+enum samba_origin { SAMBA_NOT_SET, SAMBA_IN_FILE, SAMBA_IN_REGISTRY };
+/* For each section of conf, where its own last line with that setting is; name NULL: with any. This also finds a setting
+ * at its default, which testparm does not print. [global] counts as a file's. The log may be NULL. The caller frees the
+ * result. */
+enum samba_origin *samba_origins_find(const struct smb_conf *conf, const char *log,
+				      const char *name);
+
 #endif

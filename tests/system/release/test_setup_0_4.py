@@ -27,7 +27,7 @@ def made_by_0_4(cluster, monkeypatch, is_cloned):
     k = 1 if c.run(1, "mountpoint /clusterfs").returncode == 0 else 2
     prepare_by_hand(c, SETUP, k)
     answer(c, k, SETUP + " --yes")
-    for line in smbd.NO_KERNEL_CONF.splitlines():       # for durable handles
+    for line in smbd.SHARE_CONF.splitlines():       # for durable handles
         c.sh(1, shlex.join(["net", "conf", "setparm", "global", *line.split(" = ")]))
     user_add(c)
     return c, new

@@ -17,7 +17,7 @@ from smb import Samba                                                           
 from test_mount_list import lock_holds, mount                                   # noqa: E402
 from test_setup_0_4 import upgrade                                              # noqa: E402
 
-CONF = f"""[global]\n{smbd.NO_KERNEL_CONF}
+CONF = f"""[global]\n{smbd.SHARE_CONF}
 [{smbd.SHARE}]\npath = /clusterfs/share\nread only = no\n[second]\npath = /clusterfs/share2\nread only = no\n"""
 
 

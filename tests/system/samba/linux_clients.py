@@ -124,8 +124,6 @@ class Lab(Cluster):
     def power_loss(self, *nodes):
         """The nodes share the host's memory, so this has to discard what the copies' node has not synced"""
         copies = {key: directory / "copy" for key, directory in self.directories.items() if self.own in nodes}
-        self.wait("unsynced writes on the ordinary share", lambda: all(
-            unsynced(path) for (_, column), path in copies.items() if column == "ordinary"), 20, 0.5)
         super().power_loss(*nodes)
         for path in copies.values():
             with open(path, "r+b") as file:

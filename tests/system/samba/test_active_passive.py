@@ -110,7 +110,6 @@ def pair_set_up(cluster, storage):
     setting_up.prepare_by_hand(c, command, active)
     c.sh(active, command + " --yes", 280)
     setting_up.user_add(c)
-    c.sh(active, f"net conf setparm {smbd.SHARE} 'posix locking' no")       # durable handles with locks need it
     return c
 
 

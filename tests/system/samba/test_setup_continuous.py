@@ -1,19 +1,17 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What `cotdb setup` does for clients whose address moves: it turns multichannel off, and has --continuous. With Samba
 4.25 (long-4-25-continuous), the shares also get persistent handles."""
-import re
 import struct
 
 import pytest
 
-import smb2
 from harness import build
-from operating import OUTSIDE
 from other_version import pretend_build
 from setting_up import SETUP, answer, begin, health_problems, killed_after_one_change, prepare_by_hand, refuses, \
     smbd, user_add
 import smb3
-from holder import DURABLE, PERSISTENT, PLAIN, Holder
+from holder import DURABLE, PERSISTENT, PLAIN
+from share_clients import client, writes_through
 
 pytestmark = pytest.mark.long
 CONTINUOUS = "cotdb setup --continuous PROJECTS --share accounts=/clusterfs/accounts --continuous accounts"
@@ -21,24 +19,6 @@ RESTART = "restart smbd on all nodes"
 CONF, MULTICHANNEL = "/etc/samba/smb.conf", "server multi channel support"
 IOCTL, QUERY_INTERFACES = 11, 0x1401fc
 OBSTACLES = ("projects", "kernel oplocks", "yes"), ("global", "posix locking", "yes"), ("global", "strict sync", "no")
-
-
-def client(share, kind):
-    """A client of node2, where setup does not run, with a locked file"""
-    holder = Holder(lambda: smb3.Connection("10.77.0.2", smb2.socket_outside(OUTSIDE)), smbd.CREDENTIALS, share)
-    assert holder.open(kind, smb3.SHARE_NONE, kind) and holder.lock(0)
-    return holder
-
-
-def writes_through(c, holder):
-    pid, = re.findall(rf"^{holder.share} +\d+:(\d+)", c.sh(2, "smbstatus --shares"), re.M)
-    c.start(2, f"echo $$ >/run/tracer; exec strace -f -qq -o /run/syncs -e trace=fsync -p {pid}")
-    tracers = f"cat /proc/{pid}/task/*/status | sed -n 's/^TracerPid://p'"
-    c.wait("strace is attached", lambda: "0" not in c.sh(2, tracers).split(), 30)
-    holder.write(0, b"data")
-    c.sh(2, "kill $(cat /run/tracer)")
-    c.wait("strace is detached", lambda: set(c.sh(2, tracers).split()) == {"0"}, 30)
-    return "fsync" in c.sh(2, "cat /run/syncs")
 
 
 def has_multichannel():
@@ -81,6 +61,7 @@ def expect_obstacles_refused(c):
 
 
 def expect_write_through(c):
+    c.sh(1, "net conf setparm projects 'sync always' no")
     connected = client("projects", PLAIN)
     assert not writes_through(c, connected)
     done = answer(c, 1, CONTINUOUS + " --yes")

@@ -13,9 +13,9 @@ OPEN_OR_CREATE = 3      # FILE_OPEN_IF of [MS-SMB2]
 
 
 def serve(lab: Lab, mount_point: str) -> None:
-    """The sandbox's smb.conf, but with Samba's default of POSIX locks, which here go to the cluster filesystem."""
+    """With the sandbox's smb.conf"""
     for k in lab.numbers:
-        lab.sh(k, f"sed -i -e 's|/clusterfs|{mount_point}|' -e '/^posix locking/d' /etc/samba/smb.conf")
+        lab.sh(k, f"sed -i 's|/clusterfs|{mount_point}|' /etc/samba/smb.conf")
     lab.sh(1, f"install -d -o {smbd.USER} {mount_point}/{smbd.SHARE}")
     lab.sh(1, f"yes {smbd.PASSWORD} | smbpasswd -s -a {smbd.USER}")
     lab.clone_add("smbd")

@@ -1,0 +1,168 @@
+# SPDX-License-Identifier: GPL-3.0-or-later
+"""With the settings that `cotdb setup` gives a share, its clients keep their locks and their writes (doc/shares.md)."""
+import re
+import shlex
+
+import pytest
+
+from fix_claims import tries
+from harness import build
+from operating import places
+from setting_up import SETUP, answer, begin, killed_after_one_change, prepare_by_hand, refuses, smbd, user_add, write
+from share_clients import client, writes_through
+import manual
+import smb3
+from holder import DURABLE, PLAIN, Lost
+
+ADDRESS, EXPORTS = "10.77.0.201", "/clusterfs/.cotdb/exports.conf"
+QUESTION = "--yes does not decide this"
+NFS = f"""cibadmin --create --scope constraints --xml-text '<rsc_location id="l_nfs" rsc-pattern="p_nfs"
+    resource-discovery="never"><rule id="r_nfs" score="-INFINITY"><expression id="e_nfs" attribute="#uname"
+    operation="defined"/></rule></rsc_location>'
+cibadmin --create --scope resources --xml-text '<primitive id="p_nfs" class="ocf" provider="cotdb" type="nfs">
+    <instance_attributes id="i_nfs"><nvpair id="n_nfs" name="exports" value="{EXPORTS}"/></instance_attributes>
+    </primitive>'"""
+
+
+def serve(cluster, options=""):
+    build.packages("strace")
+    c = begin(cluster, 2)
+    prepare_by_hand(c)
+    done = answer(c, 1, f"{SETUP} {options} --yes")
+    user_add(c)
+    return c, done
+
+
+def settings(c, share):
+    return set(c.sh(1, f"net conf showshare {share}").replace("\t", "").splitlines())
+
+
+def kernel_has_lock(c, path):
+    """As a local program finds it"""
+    program = "import fcntl, sys; fcntl.lockf(open(sys.argv[1], 'r+'), fcntl.LOCK_EX | fcntl.LOCK_NB, 1)"
+    done = c.run(1, shlex.join(["/usr/bin/python3", "-c", program, path]))
+    assert done.returncode == 0 or "BlockingIOError" in done.stderr, done.stderr
+    return done.returncode != 0
+
+
+def is_mixed(c, share, directory):
+    """By what a client gets: either a durable handle, or a lock that other programs see"""
+    holder = client(share, PLAIN, name="mixed")
+    is_seen = kernel_has_lock(c, f"/clusterfs/{directory}/mixed")
+    holder.close()
+    try:
+        holder.open("leased", smb3.SHARE_NONE, DURABLE)
+        is_durable = True
+    except Lost:
+        is_durable = False
+    holder.close()
+    holder.disconnect()
+    assert is_seen != is_durable
+    return is_seen
+
+
+def expect_closed(c, holder):
+    """Its smbd has not crashed, and it does not get its old handle back"""
+    assert holder.smb.write(holder.handle, 0, b"x") != smb3.SUCCESS
+    holder.denied_s = 0
+    with pytest.raises(Lost):
+        holder.write(0, b"x")
+    assert "smbd-crashed" not in c.sh(2, "cotdb events")
+
+
+def findings(c):
+    return {(one["rule"], re.search(r"\[(\w+)\]", one["text"])[1]): one["cure"]
+            for one in answer(c, 1, "cotdb check --timeout 1min")["findings"] if "[" in one["text"]}
+
+
+def test_new_shares(cluster):
+    c, done = serve(cluster, "--share scans=/clusterfs/scans --mixed SCANS --share inbox=/clusterfs/scans/in")
+    assert "[inbox] is mixed, because it overlaps [scans]" in str(done["plan"]) and not done["kept"]
+    assert "each waits for the disk" in str(done["plan"])
+    by_hand = {line.strip() for line in manual.block("[share]", "doc/by-hand.md").partition("[share]")[2].splitlines()}
+    ours = {line for line in settings(c, "projects") if " = " in line and not line.startswith("path")}
+    assert ours - set(smbd.SHARE_CONF.splitlines()) == {"read only = no", "fileid:nolock_paths = ."}
+    assert set(smbd.SHARE_CONF.splitlines()) <= ours <= by_hand
+    assert [is_mixed(c, *share) for share in (("projects",) * 2, ("scans",) * 2, ("inbox", "scans/in"))] == \
+        [False, True, True]
+    assert writes_through(c, client("scans", PLAIN))
+
+    home = int(c.alias(places(c)[ADDRESS])[4:])
+    ledger = client("projects", DURABLE, ADDRESS, "ledger")
+    ledger.denied_s = 10
+    c.standby(home, at=3 - home, wait=True)
+    ledger.write(0, b"x")
+    assert ledger.reclaims == 1 and not ledger.lock(0), "it has its handle, with the lock"
+    assert "smbd-crashed" not in c.sh(3 - home, "cotdb events")
+
+
+@tries("check/no-write-through", "check/no-strict-sync", "check/share-kind", "smbcontrol all close-share")
+@pytest.mark.seconds(600)
+def test_shares_of_release_0_7(cluster):
+    c, _ = serve(cluster, "--share scratch=/clusterfs/scratch --share other=/clusterfs/other")
+    c.sh(1, """set -e; for share in projects scratch other; do
+            net conf delparm $share 'sync always'; net conf delparm $share 'posix locking'; done
+        net conf setparm scratch 'sync always' no; net conf setparm scratch 'strict sync' no""")
+    before, bystander = settings(c, "projects"), client("other", PLAIN)
+    user = client("projects", PLAIN)
+    found = findings(c)
+    assert set(found) == {("no-write-through", "projects"), ("no-write-through", "other"),
+                          ("no-strict-sync", "scratch")} | {("share-kind", s) for s in ("projects", "scratch", "other")}
+
+    done = answer(c, 1, "cotdb setup --share projects=/clusterfs/projects --share inner=/clusterfs/projects/in --yes")
+    assert settings(c, "projects") == before and "cotdb setup without options" in str(done["kept"])
+    assert {"oplocks = no", "sync always = yes"} <= settings(c, "inner")
+    assert not answer(c, 1, f"cotdb setup --address {ADDRESS}/24 --dry-run")["changed"]
+    assert not writes_through(c, user)
+
+    c.sh(1, found["no-write-through", "other"])
+    assert writes_through(c, bystander)
+    done = answer(c, 1, "cotdb setup --yes")
+    assert "disconnects no client" in str(done["plan"])
+    assert all(text in str(done["kept"]) for text in (QUESTION, "[scratch]: sync always = no", "strict sync = no"))
+    assert writes_through(c, user) and settings(c, "projects") == before | {"sync always = yes"}
+    assert "sync always = no" in settings(c, "scratch")
+    c.sh(1, found["no-strict-sync", "scratch"])
+
+    assert "cotdb setup --smb-only projects" in found["share-kind", "projects"]
+    done = answer(c, 1, "cotdb setup --smb-only projects --mixed scratch --yes")
+    assert "(connections now: 1)" in str(done["plan"])
+    assert not kernel_has_lock(c, "/clusterfs/projects/plain"), "the old open has left no lock behind"
+    expect_closed(c, user)
+    bystander.write(0, b"x")
+    assert not is_mixed(c, "projects", "projects") and is_mixed(c, "scratch", "scratch")
+    assert not answer(c, 1, "cotdb setup --smb-only projects --mixed scratch --dry-run")["changed"]
+
+    leased = client("projects", DURABLE)
+    answer(c, 1, "cotdb setup --mixed projects --smb-only scratch --yes")
+    expect_closed(c, leased)
+    assert is_mixed(c, "projects", "projects") and not is_mixed(c, "scratch", "scratch")
+
+    c.sh(1, "net conf delparm global cotdb:sid")        # as in a cluster that setup did not make
+    first, second = re.fullmatch(r"(.*?); or, .* clients: (.*)", findings(c)["share-kind", "other"]).groups()
+    c.sh(1, f"{first} && {second}")
+    assert not is_mixed(c, "other", "other") and findings(c) == {}
+
+
+@pytest.mark.long
+@pytest.mark.seconds(600)
+def test_exports_and_interruptions(cluster):
+    c, _ = serve(cluster)
+    c.sh(1, "mkdir -m 1777 /clusterfs/nfs; ln -s nfs /clusterfs/link; " + NFS)
+    refuses(c, "cotdb setup --share new=/clusterfs/new", "cannot tell whether NFS clients use the files of .new.")
+    write(c, "EXPORT { Export_Id = 1; Path = /clusterfs/nfs; Pseudo = /n; FSAL { Name = VFS; } }", EXPORTS)
+    for option in "--smb-only", "--continuous":
+        refuses(c, f"cotdb setup --share both=/clusterfs/link {option} both", "overlaps the NFS export /clusterfs/nfs")
+    answer(c, 1, "cotdb setup --share both=/clusterfs/link --share new=/clusterfs/new --yes")
+    assert is_mixed(c, "both", "nfs") and not is_mixed(c, "new", "new")
+    refuses(c, "cotdb setup --smb-only both", "overlaps the NFS export")
+    refuses(c, "cotdb setup --mixed typo", "--mixed typo: there is no such file share")
+
+    # As if the run had ended between the change and the close
+    leased = client("projects", DURABLE)
+    assert killed_after_one_change(c, "cotdb setup --mixed projects")
+    c.sh(1, "net conf setparm projects oplocks no && net conf setparm projects 'posix locking' yes && "
+            "net conf setparm projects 'durable handles' no")
+    assert "close [projects]" in str(answer(c, 1, "cotdb setup --mixed projects --yes")["plan"])
+    expect_closed(c, leased)
+    assert is_mixed(c, "projects", "projects")
