@@ -240,7 +240,7 @@ static void check_one(const struct cib *cib, const struct cib_primitive *smbd,
 	}
 	check_registry_order(&conf, log, nodeid, f);
 	check_multichannel(cib, &conf, log, nodeid, f);
-	check_write_through(cib, &conf, log, MOUNTS_PATH, nodeid, f);
+	check_write_through(cib, &conf, log, c->reads_storage ? c->timeout_ms / 2 : 0, nodeid, f);
 	check_share_kinds(&conf, log, nodeid, f);
 	check_handles_ignored(log, nodeid, f);
 	check_takeover(&conf, log, is_background, c->timeout_ms, nodeid, f);

@@ -71,11 +71,21 @@ bool share_lacks_kind(const struct smb_conf *conf, size_t section);
 void check_share_kinds(const struct smb_conf *conf, const char *log, uint32_t nodeid,
 		       struct cib_findings *f);
 
-/* write_through.c: whether the share's filesystem may hold an acknowledged write only in this node's memory */
-bool share_lacks_write_through(const struct cib *cib, const struct mounts *mounts,
-			       const struct smb_conf *conf, size_t section);
+/* write_through.c: what is known of the shares' filesystems, until write_through_end() */
+struct write_through {
+	const struct cib *cib;
+	const struct mounts *mounts;
+	/* For each mount of GlusterFS. 0: none is touched, and each is taken to have replicas. */
+	unsigned int timeout_ms;
+	struct json_object *replicates; /* by mount point; NULL at first */
+};
+/* Whether the share's filesystem may hold an acknowledged write only in this node's memory */
+bool share_lacks_write_through(struct write_through *w, const struct smb_conf *conf,
+			       size_t section);
+void write_through_end(struct write_through *w);
+/* timeout_ms: as above */
 void check_write_through(const struct cib *cib, const struct smb_conf *conf, const char *log,
-			 const char *mounts_path, uint32_t nodeid, struct cib_findings *f);
+			 unsigned int timeout_ms, uint32_t nodeid, struct cib_findings *f);
 
 /* share_mounts.c: whether that is an ocf:heartbeat:Filesystem with an absolute "directory" */
 bool check_is_filesystem(const struct cib_primitive *p);

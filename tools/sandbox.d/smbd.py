@@ -4,8 +4,8 @@ filesystem, one user. As a clone under Pacemaker (with a Filesystem below and ad
 started directly.
 
 All nodes share one kernel, so file locks, oplocks, share modes and inotify would work between them
-with no daemon at all. The shares have the locking and write-through that `cotdb setup` gives them, which use none of the
-kernel's locks, and smb.conf turns inotify off. So what works, works by the daemon."""
+with no daemon at all. The shares have the locking and write-through that `cotdb setup` gives them, which use none of
+the kernel's locks, and smb.conf turns inotify off. So what works, works by the daemon."""
 from __future__ import annotations      # Debian 11 has Python 3.9
 
 import functools
@@ -43,7 +43,8 @@ printcap name = /dev/null
 server min protocol = NT1
 client min protocol = NT1
 """ + NO_MULTICHANNEL
-# What setup gives each new share; samba/share-kinds compares them. In [global], they also reach the shares that tests add.
+# What setup gives each new share; samba/share-kinds compares them. In [global], they also reach the shares that
+# tests add.
 WRITE_THROUGH = "sync always = yes\n"
 SHARE_CONF = "posix locking = no\n" + WRITE_THROUGH
 NO_KERNEL_CONF = "kernel change notify = no\n"

@@ -43,12 +43,15 @@ void write_through_compare(struct setup *s, const struct smb_conf *conf,
 			   struct registry_changes *changes)
 {
 	bool *is_chosen = registry_choices_find(s, conf, SYNC_ALWAYS);
+	struct write_through w = { .cib = s->cib,
+				   .mounts = &s->mounts,
+				   .timeout_ms = command_query_ms() };
 	struct left left = {};
 
 	for (size_t i = 1; i < conf->n_sections; i++) {
 		const char *name = conf->sections[i].name;
 
-		if (share_lacks_write_through(s->cib, &s->mounts, conf, i))
+		if (share_lacks_write_through(&w, conf, i))
 			share_compare(s, name, is_chosen[i], &left, changes);
 		if (share_has_own_files(conf, i) && share_is_writable(conf, i) &&
 		    !smb_conf_bool(conf, i, STRICT_SYNC, true))
@@ -64,6 +67,7 @@ void write_through_compare(struct setup *s, const struct smb_conf *conf,
 	registry_kept_add(s, &left.not_strict,
 			  STRICT_SYNC " = no, so the loss of a node can undo even flushed writes; "
 				      "cotdb check has the fix");
+	write_through_end(&w);
 	free(is_chosen);
 }
 

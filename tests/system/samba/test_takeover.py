@@ -63,7 +63,8 @@ def expect_restricted(c):
 @pytest.mark.long
 def test_takeover(cluster):
     c = begin(cluster, 2)
-    write(c, RESTRICTED + """[denied]\npath = /clusterfs/share3\n[-dash]\npath = /clusterfs/share3\n[homes]
+    write(c, RESTRICTED + """[denied]\npath = /clusterfs/share3\nsync always = no
+        [-dash]\npath = /clusterfs/share3\n[homes]
         [global]\nworkgroup = OLD\nvfs objects = catia\ninterfaces = lo\nserver string = -x\nsmb encrypt = if_required
         log level = 1 auth_audit:3\npassdb backend = tdbsam:/var/lib/samba/users.tdb
         idmap config * : backend = tdb2\nidmap config * : range = 3000-7999\nusershare max shares = 5
@@ -74,11 +75,15 @@ def test_takeover(cluster):
     user_sid = f"pdbedit -v {smbd.USER} | grep '^User SID'"
     sid = c.sh(1, user_sid)
     prepare_by_hand(c, TAKE_OVER)
-    lines = answer(c, 1, TAKE_OVER + " --continuous old --dry-run")["plan"]
-    assert sum("sync always = yes" in line for line in lines) == 1
+    done = answer(c, 1, TAKE_OVER + " --continuous old --dry-run")
+    lines = done["plan"]
+    assert sum("posix locking = no" in line for line in lines) == 1
+    assert all(("sync always = no" if "[denied]" in line else "sync always = yes") in line
+               for line in lines if "path = " in line)
+    assert "[payroll]" in (question := done["kept"][0]) and "--smb-only" in question and "[old]" not in question
     plan = "\n".join(line for line in lines if not line.startswith("registry:"))
     for name in "[homes]", "[holiday]", "interfaces = lo", "passdb backend", "netbios name", "vfs objects", \
-            "multi channel":
+            "multi channel", "each waits for the disk":
         assert name in plan
     answer(c, 1, TAKE_OVER + " --yes --timeout 1ms", 4)
     assert "health: ok" in c.sh(1, TAKE_OVER + " --yes", 280)
