@@ -20,6 +20,7 @@ cotdb_base_sources = \
 	lib/protocol.c lib/protocol.h \
 	lib/reason.c lib/reason.def lib/reason.h \
 	lib/run_file.c lib/run_file.h \
+	lib/samba_deletion.c lib/samba_deletion.h \
 	lib/samba_notify.c lib/samba_notify.h \
 	lib/samba_open.c lib/samba_open.h \
 	lib/samba_record.c lib/samba_record.h \

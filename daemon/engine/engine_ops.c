@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include "daemon/engine/clients/client.h"
 #include "daemon/engine/cluster/cluster.h"
+#include "daemon/engine/deletions/deletions.h"
 #include "daemon/common/log.h"
 #include "daemon/engine/children/helpers.h"
 #include "daemon/engine/store/store.h"
@@ -161,7 +162,7 @@ static int op_get(void *world, uint32_t db_id, struct slice key, struct record_h
 static int op_put(void *world, uint32_t db_id, struct slice key, const struct record_header *h,
 		  struct slice body)
 {
-	return store_put(world, db_id, key, h, body);
+	return store_put(world, db_id, key, h, deletions_filter(world, db_id, key, h, body));
 }
 
 static int op_del(void *world, uint32_t db_id, struct slice key)

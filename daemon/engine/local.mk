@@ -131,6 +131,8 @@ libclients_a_SOURCES = \
 	daemon/engine/status/status_serving.c \
 	daemon/engine/status/status_space.c \
 	daemon/engine/status/status_world.c \
+	daemon/engine/deletions/deletions.c daemon/engine/deletions/deletions.h \
+	daemon/engine/deletions/lives.c daemon/engine/deletions/lives.h \
 	daemon/engine/waits/waits.c daemon/engine/waits/waits.h \
 	daemon/engine/waits/waits_find.c \
 	daemon/engine/waits/waits_samba.c \

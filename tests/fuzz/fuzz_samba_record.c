@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* fuzz_samba_record.c: any bytes as a record of Samba's, and as the data in one */
 #include <stdlib.h>
+#include "lib/protocol.h"
+#include "lib/samba_deletion.h"
 #include "lib/samba_notify.h"
 #include "lib/samba_open.h"
 
@@ -39,6 +41,21 @@ static void entries_try(struct slice data)
 			abort();
 }
 
+/* A record that may be emptied is read to its end, and names only processes that can be asked about. */
+static void deletion_try(struct slice record)
+{
+	struct samba_deletion d;
+	struct samba_process p;
+
+	if (!samba_deletion_parse(0, record, &d))
+		return;
+	while (samba_deletion_next(&d, &p))
+		if (p.pid <= 0 || p.pnn >= CTDB_MAX_NODES)
+			abort();
+	if (d.lock.shared.left > 0 || d.lock.waiters.left > 0 || d.opens.rest.left > 0)
+		abort();
+}
+
 static void watch_try(void *message, struct slice path, const struct samba_process *p,
 		      uint64_t uptime_us)
 {
@@ -58,6 +75,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len)
 
 	file_try(slice_of(p, len));
 	entries_try(slice_of(p, len));
+	deletion_try(slice_of(p, len));
 	if (samba_message_parse(slice_of(p, len), &message) == 0)
 		(void)samba_watches_parse(message.data, message.from.pnn, watch_try, &message);
 	(void)samba_transaction_key(slice_of(p, len), &db_id);

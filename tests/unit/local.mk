@@ -45,6 +45,7 @@ unit_tests += tests/unit/daemon/common/test_loop
 unit_tests += tests/unit/daemon/common/test_options
 unit_tests += tests/unit/daemon/common/test_socket_path
 unit_tests += tests/unit/daemon/common/test_space
+unit_tests += tests/unit/daemon/engine/test_deletions
 unit_tests += tests/unit/daemon/engine/test_times
 unit_tests += tests/unit/daemon/engine/addresses/test_address_book
 unit_tests += tests/unit/daemon/engine/addresses/test_address_link

@@ -33,6 +33,7 @@ struct client_tcp;
 struct control_state;
 struct client_blocked;
 struct waits;
+struct deletions;
 struct process_silence;
 
 #define CLIENT_READ_SIZE (256U << 10)
@@ -159,6 +160,7 @@ struct clients {
 	uint64_t refused_elsewhere;	    /* control_client.c: Samba of another pid namespace */
 	uint64_t waits_logged_ms;	    /* client_waits.c */
 	struct waits *waits;		    /* waits.c */
+	struct deletions *deletions;	    /* deletions.c */
 	TAILQ_HEAD(, health_wait) health_waits; /* control_health.c */
 	size_t health_waits_n;
 	LIST_HEAD(, control_late) late; /* control_late.c */

@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <unistd.h>
 #include "daemon/common/log.h"
+#include "daemon/engine/deletions/deletions.h"
 #include "daemon/engine/controls/control_forward.h"
 #include "lib/compat.h"
 #include "lib/payload.h"
@@ -29,6 +30,7 @@ static const uint64_t service_srvids[] = {
 	CTDB_SRVID_DISABLE_TAKEOVER_RUNS,
 	CTDB_SRVID_DISABLE_RECOVERIES,
 	CTDB_SRVID_MEM_DUMP,
+	DELETIONS_SRVID,
 };
 
 void clients_service_open(struct clients *s)
@@ -79,6 +81,10 @@ void clients_service_message(struct clients *s, uint64_t srvid, struct slice dat
 	struct ctdb_srvid_request ask;
 	struct ctdb_disable_request disable;
 
+	if (srvid == DELETIONS_SRVID) {
+		deletions_hurry(s);
+		return;
+	}
 	if (srvid == CTDB_SRVID_TAKEOVER_RUN || srvid == CTDB_SRVID_MEM_DUMP) {
 		if (ctdb_srvid_request_decode(&c, &ask) != 0 || c.left > 0)
 			return;

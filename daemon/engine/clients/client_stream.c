@@ -25,6 +25,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 #include "daemon/engine/controls/control.h"
+#include "daemon/engine/deletions/deletions.h"
 #include "lib/codec.h"
 
 /* Handles the whole packets at p, until the client is paused or dying; the number of bytes handled
@@ -296,6 +297,7 @@ void clients_flush(struct engine *e)
 		clients_tell_generation(s);
 	if (s->answers.len > 0)
 		clients_service_answer(s);
+	deletions_flush(s);
 	while (!LIST_EMPTY(&s->dirty) || !LIST_EMPTY(&s->dying) || s->resume || s->has_drained ||
 	       s->forwarded.len > 0 || s->has_address_news) {
 		if (s->forwarded.len > 0)
@@ -306,6 +308,7 @@ void clients_flush(struct engine *e)
 			clients_resume(s);
 		if (s->has_drained)
 			clients_drained(s);
+		deletions_flush(s);
 		while (!LIST_EMPTY(&s->dirty)) {
 			struct client *cl = LIST_FIRST(&s->dirty);
 			LIST_REMOVE(cl, dirty_link);

@@ -13,6 +13,7 @@
 #include "daemon/engine/addresses/connections.h"
 #include "daemon/engine/clients/retry.h"
 #include "daemon/engine/waits/waits.h"
+#include "daemon/engine/deletions/deletions.h"
 
 int32_t control_refuse(struct control_answer *a, const char *format, ...)
 {
@@ -274,6 +275,8 @@ void control_client_gone(struct clients *s, struct client *cl)
 	control_notify_fire(s, cl);
 	if (s->is_closing)
 		return;
+	if (cl->is_samba)
+		deletions_client_gone(s);
 	client_tcp_gone(cl);
 	control_standby_client_gone(s, cl);
 	control_orphan_add(s, cl);
@@ -302,6 +305,7 @@ void control_status_changed(struct clients *s)
 	if (s->is_serving)
 		control_health_active(s);
 	control_forward_check(s, 0);
+	deletions_hurry(s);
 	retry_view_changed(s);
 }
 
@@ -311,7 +315,7 @@ int control_open(struct clients *s)
 	if (s->control == NULL)
 		return -ENOMEM;
 	s->control->data = malloc(CONTROL_DATA_SIZE);
-	if (s->control->data == NULL || connections_open(s) != 0)
+	if (s->control->data == NULL || connections_open(s) != 0 || deletions_open(s) != 0)
 		return -ENOMEM;
 	return waits_open(s);
 }
@@ -332,6 +336,7 @@ void control_close(struct clients *s)
 	control_process_close(s);
 	control_late_second(s);
 	waits_close(s);
+	deletions_close(s);
 	connections_close(s);
 	control_forward_close(s);
 	free(state->data);

@@ -128,6 +128,9 @@ void control_late(struct clients *s, uint64_t client, uint32_t reqid, int32_t st
 
 /* control_forward.c: to another node, without an answer: as core_forward() */
 int control_tell(struct clients *s, uint32_t pnn, const struct req_control *m);
+/* Asks another member whether a process exists. If an answer comes, it goes to deletions_answered(). */
+void control_process_ask(struct clients *s, uint32_t pnn, uint32_t question,
+			 const struct ctdb_pid_srvid *process);
 
 /* control_db.c: reads the db id that the data begins with, and finds the database; -1 with a text */
 int32_t control_db_find(struct control_request *r, struct control_answer *a,
@@ -163,6 +166,8 @@ void control_notify_fire(struct clients *s, struct client *cl);
 /* control_process.c: whose client is gone, but not its commit; questions to another node */
 void control_orphan_add(struct clients *s, const struct client *cl);
 void control_orphans_free(struct clients *s);
+/* Whether a process of this node lives, or its commit is unfinished. A NULL srvid matches any process with that pid. */
+bool control_process_lives(struct clients *s, int32_t pid, const uint64_t *srvid);
 bool control_is_about_process(uint32_t opcode);
 enum process_life { PROCESS_IS_ASKED, PROCESS_IS_GONE, PROCESS_MAY_LIVE };
 /* What to make of it that a question is not answered yet. The boot ids of that node: when it was

@@ -18,9 +18,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "daemon/common/log.h"
+#include "daemon/engine/deletions/deletions.h"
 
 enum { FORWARD_ASK = 1, FORWARD_ANSWER = 2 };
 #define FORWARD_FIXED 64U
+#define TICKET_IS_OWN                                                                              \
+	(UINT64_C(1) << 63) /* the engine itself has asked, by control_process_ask() */
 
 struct control_wait {
 	LIST_ENTRY(control_wait) link;
@@ -79,6 +82,18 @@ int control_tell(struct clients *s, uint32_t pnn, const struct req_control *m)
 	return forward_ask(s, pnn, 0, m);
 }
 
+void control_process_ask(struct clients *s, uint32_t pnn, uint32_t question,
+			 const struct ctdb_pid_srvid *process)
+{
+	uint8_t data[sizeof(*process)];
+	struct writer w = writer_of(data, sizeof(data));
+
+	ctdb_pid_srvid_encode(&w, process);
+	(void)forward_ask(s, pnn, TICKET_IS_OWN | question,
+			  &(struct req_control){ .opcode = CTDB_CONTROL_CHECK_PID_SRVID,
+						 .data = slice_of(w.p, w.len) });
+}
+
 static void forward_answer(struct clients *s, uint32_t pnn, uint64_t ticket, int32_t status,
 			   const struct control_answer *a)
 {
@@ -126,6 +141,15 @@ static void forward_unanswered(struct clients *s, uint64_t client, uint32_t reqi
 		control_fail_later(s, client, reqid, cause_of(opcode), -1, text);
 }
 
+/* Answers that the process exists, if the client must not learn of its end yet; returns whether it did */
+static bool wait_hide_end(struct clients *s, const struct control_wait *wait)
+{
+	if (!control_is_about_process(wait->opcode) || !deletions_hide_end(s, wait->client))
+		return false;
+	control_answer_later(s, wait->client, wait->reqid, 0, slice_of(nullptr, 0), "");
+	return true;
+}
+
 enum wait_end { WAIT_GOES_ON, WAIT_NODE_GONE, WAIT_TIMED_OUT, WAIT_MAY_LIVE };
 
 static enum wait_end wait_judge(struct clients *s, const struct control_wait *wait, uint64_t now_ms)
@@ -155,6 +179,8 @@ static bool wait_is_over(struct clients *s, const struct control_wait *wait, uin
 		return false;
 	if (end == WAIT_TIMED_OUT)
 		s->counters.control_timeouts++;
+	if (end == WAIT_NODE_GONE && wait_hide_end(s, wait))
+		return true;
 	if (end == WAIT_NODE_GONE)
 		control_fail_later(s, wait->client, wait->reqid, cause_of(wait->opcode), -1,
 				   "node is disconnected");
@@ -286,12 +312,16 @@ static void forwarded_answer(struct clients *s, uint32_t from_pnn, struct cursor
 	}
 	s->counters.forwarded_replies++;
 	control_process_answered(s, from_pnn);
+	if ((ticket & TICKET_IS_OWN) != 0) {
+		deletions_answered(s, from_pnn, (uint32_t)ticket, status != 0);
+		return;
+	}
 	struct control_wait *wait = wait_take(s->control, ticket, from_pnn);
 	if (wait == NULL)
 		return; /* given up meanwhile, or its client is gone */
 	snprintf(text, sizeof(text), "%.*s", (int)why.len, (const char *)why.p);
 	struct client *cl = client_find(s, wait->client);
-	if (cl != NULL)
+	if (cl != NULL && (status == 0 || !wait_hide_end(s, wait)))
 		control_reply_as(cl, wait->reqid, cause_of(wait->opcode), (int32_t)status, data,
 				 text);
 	free(wait);

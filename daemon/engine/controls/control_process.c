@@ -71,44 +71,44 @@ void control_orphans_free(struct clients *s)
 }
 
 /* A NULL srvid matches any client */
-static bool has_srvid(struct control_request *r, uint64_t client, const uint64_t *srvid)
+static bool has_srvid(struct clients *s, uint64_t client, const uint64_t *srvid)
 {
-	return srvid == NULL || core_is_registered(r->engine->core, client, *srvid);
+	return srvid == NULL || core_is_registered(s->engine->core, client, *srvid);
 }
 
-static bool is_committing(struct control_request *r, int32_t pid, const uint64_t *srvid)
+static bool is_committing(struct clients *s, int32_t pid, const uint64_t *srvid)
 {
-	orphans_forget(r->clients);
-	LIST_EACH (one, &r->clients->orphans, link)
-		if (one->pid == pid && has_srvid(r, one->id, srvid))
+	orphans_forget(s);
+	LIST_EACH (one, &s->orphans, link)
+		if (one->pid == pid && has_srvid(s, one->id, srvid))
 			return true;
 	/* client_at() would skip a client that disconnects in this turn of the loop, and is not an orphan yet */
-	for (size_t i = 0; i < r->clients->slots; i++) {
-		const struct client *cl = r->clients->slot[i];
+	for (size_t i = 0; i < s->slots; i++) {
+		const struct client *cl = s->slot[i];
 
-		if (cl != NULL && cl->pid == pid && core_is_committing(r->engine->core, cl->id) &&
-		    has_srvid(r, cl->id, srvid))
+		if (cl != NULL && cl->pid == pid && core_is_committing(s->engine->core, cl->id) &&
+		    has_srvid(s, cl->id, srvid))
 			return true;
 	}
 	return false;
 }
 
 /* Whether the process has a connection. One that is closed but not yet cleaned up does not count. */
-static bool is_connected(struct control_request *r, int32_t pid, const uint64_t *srvid)
+static bool is_connected(struct clients *s, int32_t pid, const uint64_t *srvid)
 {
-	for (size_t i = 0; i < r->clients->slots; i++) {
-		struct client *cl = client_at(r->clients, i);
-		if (cl && cl->pid == pid && !cl->is_eof && has_srvid(r, cl->id, srvid))
+	for (size_t i = 0; i < s->slots; i++) {
+		struct client *cl = client_at(s, i);
+		if (cl && cl->pid == pid && !cl->is_eof && has_srvid(s, cl->id, srvid))
 			return true;
 	}
 	return false;
 }
 
-/* Whether the process lives, or its commit is unfinished. A killed process may be gone before its connection is. */
-static bool is_alive(struct control_request *r, int32_t pid, const uint64_t *srvid)
+/* A killed process may be gone before its connection is. */
+bool control_process_lives(struct clients *s, int32_t pid, const uint64_t *srvid)
 {
-	return is_committing(r, pid, srvid) ||
-	       (is_connected(r, pid, srvid) && (kill(pid, 0) == 0 || errno != ESRCH));
+	return is_committing(s, pid, srvid) ||
+	       (is_connected(s, pid, srvid) && (kill(pid, 0) == 0 || errno != ESRCH));
 }
 
 int32_t control_process_exists(struct control_request *r, struct control_answer *a)
@@ -118,7 +118,7 @@ int32_t control_process_exists(struct control_request *r, struct control_answer 
 
 	if (cursor_u32(&c, &pid) || (int32_t)pid <= 0)
 		return control_refuse_as(a, ANSWER_PROCESS_GONE, "not a process id");
-	return is_alive(r, (int32_t)pid, NULL)
+	return control_process_lives(r->clients, (int32_t)pid, NULL)
 		   ? 0
 		   : control_refuse_as(a, ANSWER_PROCESS_GONE, "no such process");
 }
@@ -130,7 +130,7 @@ int32_t control_check_pid_srvid(struct control_request *r, struct control_answer
 
 	if (ctdb_pid_srvid_decode(&c, &p) != 0)
 		return control_refuse(a, "malformed process id and srvid");
-	return is_alive(r, p.pid, &p.srvid)
+	return control_process_lives(r->clients, p.pid, &p.srvid)
 		   ? 0
 		   : control_refuse_as(a, ANSWER_PROCESS_GONE, "no such process with this srvid");
 }

@@ -101,6 +101,16 @@ static bool walk_next(const struct view *v, struct chain_walk *w)
 	return false;
 }
 
+static void walk_report(const struct chain_walk *w, uint32_t db_id, store_scan_each *each,
+			void *arg)
+{
+	struct cursor c = cursor_of(w->value.p, w->value.len);
+	struct record_header h;
+
+	if (store_header_read(&c, &h) == 0)
+		each(arg, db_id, w->key, &h, slice_of(c.p, c.left));
+}
+
 static const struct store_db *db_by_name(const struct store *s, const char *name)
 {
 	for (size_t i = 0; i < s->db_n; i++)
@@ -132,34 +142,45 @@ void store_scan(struct engine *e, const char *name, struct store_scan *scan, uin
 				break;
 			unclocked = 0;
 		}
-		for (w = walk_begin(&v, chain); walk_next(&v, &w); unclocked++) {
-			struct cursor c = cursor_of(w.value.p, w.value.len);
-			struct record_header h;
-
-			if (store_header_read(&c, &h) == 0)
-				each(arg, db->id, w.key, &h, slice_of(c.p, c.left));
-		}
+		for (w = walk_begin(&v, chain); walk_next(&v, &w); unclocked++)
+			walk_report(&w, db->id, each, arg);
 	}
 	scan->next_chain = chain < v.chains ? chain : 0;
 }
 
-size_t store_behind(struct engine *e, uint32_t db_id, struct slice key, uint8_t *bytes, size_t size)
+/* Maps the file, and walks to the record. Its bytes are lent until store_scan_end(). */
+static bool walk_to(struct engine *e, uint32_t db_id, struct slice key, struct store_scan *scan,
+		    struct chain_walk *w)
 {
 	const struct store_db *db = store_db_by_id(e->store, db_id);
-	struct store_scan scan = { 0 };
-	size_t len = 0;
 	struct view v;
 
-	if (view_open(db, &scan, &v)) {
-		struct chain_walk w = walk_begin(&v, chain_of_key(db->tdb, records_data(key)));
+	if (!view_open(db, scan, &v))
+		return false;
+	for (*w = walk_begin(&v, chain_of_key(db->tdb, records_data(key))); walk_next(&v, w);)
+		if (slice_equal(w->key, key))
+			return true;
+	return false;
+}
 
-		while (walk_next(&v, &w)) {
-			if (!slice_equal(w.key, key))
-				continue;
-			len = w.behind.len < size ? w.behind.len : size;
-			memcpy(bytes, w.behind.p, len);
-			break;
-		}
+void store_peek(struct engine *e, uint32_t db_id, struct slice key, struct store_scan *scan,
+		store_scan_each *each, void *arg)
+{
+	struct chain_walk w;
+
+	if (walk_to(e, db_id, key, scan, &w))
+		walk_report(&w, db_id, each, arg);
+}
+
+size_t store_behind(struct engine *e, uint32_t db_id, struct slice key, uint8_t *bytes, size_t size)
+{
+	struct store_scan scan = { 0 };
+	struct chain_walk w;
+	size_t len = 0;
+
+	if (walk_to(e, db_id, key, &scan, &w)) {
+		len = w.behind.len < size ? w.behind.len : size;
+		memcpy(bytes, w.behind.p, len);
 	}
 	store_scan_end(&scan);
 	return len;

@@ -21,6 +21,9 @@ typedef void store_scan_each(void *arg, uint32_t db_id, struct slice key,
  * lock. */
 void store_scan(struct engine *e, const char *name, struct store_scan *scan, uint64_t limit_us,
 		store_scan_each *each, void *arg);
+/* The same for one record, if it is there. The scan only lends its mapping, and keeps its place. */
+void store_peek(struct engine *e, uint32_t db_id, struct slice key, struct store_scan *scan,
+		store_scan_each *each, void *arg);
 void store_scan_end(struct store_scan *scan);
 
 /* With the key's chain locked: copies the bytes behind a record, which may be left from a longer value of it. Returns

@@ -14,7 +14,7 @@ from answers import Answers, begin
 from harness import PATIENCE, cotdb_status
 from overtaking import overtake
 from smb import smbd
-from smb2 import DELETE, OK, Connection, socket_outside
+from smb2 import OK, Connection, socket_outside
 import keeping
 import node_events
 import smb3
@@ -24,7 +24,7 @@ SHARE, STREAMS = "share2", "streams"    # smbd.SHARE is continuously available, 
 CONF = f"[{STREAMS}]\npath = /clusterfs/share3\nread only = no\nvfs objects = streams_xattr"
 ANSWER_S = 30 * PATIENCE
 ASLEEP_S = 5        # a process that watches another one asks twice a second whether that exists
-DELETE_ON_CLOSE, EXCLUSIVE_WAITING, NAME_NOT_FOUND = 0x1000, 0x2, 0xC0000034
+EXCLUSIVE_WAITING, NAME_NOT_FOUND = 0x2, 0xC0000034
 READ, READ_AND_HANDLE, MSG_DBWRAP_MODIFIED = 1, 3, 4003
 OPEN_TDB = "import sys, tdb; db = tdb.Tdb(sys.argv[1], 0, 0x1CC1)"      # with the flags of a volatile database
 # Of a record of locking.tdb (lib/samba_record.c): its owner, the number of its waiters, and the first of them
@@ -120,7 +120,7 @@ def open_persistent(c: Answers, name: str, timeout_s: int) -> Holder:
     return holder
 
 
-# ---- passwords and deletions ----
+# ---- passwords ----
 
 def change_undoes_change(c: Answers) -> bool:
     overtake(c, lambda: c.sh(1, f"pdbedit -u {smbd.USER} --fullname Renamed"),
@@ -128,21 +128,6 @@ def change_undoes_change(c: Answers) -> bool:
     is_undone = c.smbclient(2, "pwd").returncode == 0
     c.sh(2, f"printf '{smbd.PASSWORD}\\n{smbd.PASSWORD}\\n' | smbpasswd -s {smbd.USER}")
     return is_undone
-
-
-def save_is_deleted(c: Answers, lose: Loss) -> bool:
-    name = f"report-{lose.__name__}"
-    user, lost = Connection(c, 1, SHARE), Connection(c, 2, SHARE)
-
-    def is_saved() -> bool:
-        assert (user.open(name), user.write(b"new work"), user.close()) == (OK, OK, OK)
-        return c.shared_file(f"{SHARE}/{name}").exists()
-
-    assert lost.open(name) == user.open(name, access=DELETE, options=DELETE_ON_CLOSE) == user.close() == OK
-    lose(c, lost.smb)
-    is_deleted = not is_saved()
-    assert is_saved(), "a second save stays"
-    return is_deleted
 
 
 # ---- programs that wait for a lock ----
@@ -347,7 +332,6 @@ def smbstatus_blocks_client(c: Answers) -> bool:
 TRIALS: dict[str, Callable[[Answers], bool]] = {
     "smbstatus": smbstatus_blocks_client,
     "password": change_undoes_change,
-    "save": lambda c: save_is_deleted(c, kill_smbd) & save_is_deleted(c, lose_node),
     "waiter": lambda c: waiter_sleeps(c, kill_smbd) & waiter_sleeps(c, lose_node),
     "panic": move_panics,
     "notify": new_watch_misses_change,

@@ -145,10 +145,23 @@ int store_get(struct engine *e, uint32_t db_id, struct slice key, struct record_
 	return -ENOENT;
 }
 
+int store_put(struct engine *e, uint32_t db_id, struct slice key, const struct record_header *h,
+	      struct slice body)
+{
+	(void)e, (void)db_id, (void)key, (void)h, (void)body;
+	return -ENOENT;
+}
+
 void store_scan(struct engine *e, const char *name, struct store_scan *scan, uint64_t limit_us,
 		store_scan_each *each, void *arg)
 {
 	(void)e, (void)name, (void)scan, (void)limit_us, (void)each, (void)arg;
+}
+
+void store_peek(struct engine *e, uint32_t db_id, struct slice key, struct store_scan *scan,
+		store_scan_each *each, void *arg)
+{
+	(void)e, (void)db_id, (void)key, (void)scan, (void)each, (void)arg;
 }
 
 void store_scan_end(struct store_scan *scan)
