@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include "crypto.h"
 
 #define MAX_NODEID 1024U
 

@@ -47,9 +47,6 @@ void cib_findings_cure(struct cib_findings *f, const char *fmt, ...)
 const char *cib_finding_cure(const struct cib_finding *finding);
 void cib_findings_free(struct cib_findings *f);
 
-/* How to make that corosync encrypt */
-const char *check_crypto_fix(const struct cib_corosync *corosync);
-
 /* A node's name in corosync's nodelist; "": none */
 const char *check_node_name(const struct cib_corosync *c, uint32_t nodeid);
 

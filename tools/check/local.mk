@@ -17,6 +17,7 @@ libcheck_a_SOURCES = \
 	tools/check/cib_service.c \
 	tools/check/cib_waits.c \
 	tools/check/corosync_addresses.c \
+	tools/check/crypto.h \
 	tools/check/daemons.c \
 	tools/check/databases.c \
 	tools/check/env_file.c tools/check/env_file.h \

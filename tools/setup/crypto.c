@@ -8,7 +8,7 @@
 
 #include "daemon/cib/cib_corosync.h"
 #include "daemon/common/corosync_crypto.h"
-#include "tools/check/findings.h"
+#include "tools/check/crypto.h"
 
 #define LAST_PLAIN_BY_DEFAULT "3.1.10"
 
