@@ -35,7 +35,9 @@ static const struct {
   "# The databases. recovery_lock is an empty file on the cluster filesystem. cotdb creates the file, and also the\n"
   "# directory .cotdb if that is directly below the mount point. In an existing cluster, do not change the path.\n" },
 	{ LAYOUT_SMBD,
-  "# Samba. To run winbindd too, give p_smbd the parameter winbindd=true.\n" },
+  "# Samba. To run winbindd too, give p_smbd the parameter winbindd=true.\n"
+  "# In smb.conf, each share needs `sync always = yes`, so that its writes survive the loss of a node. It also needs\n"
+  "# `posix locking = no`, or `oplocks = no` if NFS clients or local programs use its files too; see shares.md.\n" },
 	{ "o_stack",
   "# smbd needs cotdb on its node, and cotdb needs the filesystem. If Pacemaker does not mount the filesystem,\n"
   "# remove c_fs from o_stack, and remove the set with c_fs from l_stack.\n" },
