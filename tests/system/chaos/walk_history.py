@@ -12,6 +12,9 @@ It happened at some time from BEGIN to END, in seconds of the machine's monotoni
                                       ADDRESS, ADDRESS/minor, ADDRESS/kerberos or all; K is 0, or has that address
     work K ADDRESS RESULT             a write of a client that stays connected; RESULT is also out: it cannot log in, or
                                       silent: it has given up waiting for an answer
+    viewed K NAME pending|admitted    node K's answer to an open of a deleted file, whose viewer lived on afterwards
+    saved K NAME HOW kept|vanished    a file was saved on node K after the viewer of the deleted one had ended. HOW is
+                                      killed, lost or left. BEGIN is before the deletion, as for `viewed`
     tidied K [read] [deleted]         what a user could do to a file through node K, on the full filesystem
     nameless 0                        the server's name was deleted from DNS, and has not come back
     address 0 ADDRESS NODE...         these nodes have the service address from now on

@@ -3,7 +3,8 @@
 import copy, functools, os, subprocess, time
 import xml.etree.ElementTree as ET
 
-import check_addresses, check_health, check_locks, check_nodes, check_outages, check_users, seeded, walk_steps
+import check_addresses, check_deletions, check_health, check_locks, check_nodes, check_outages, check_users
+import seeded, walk_steps
 from directory import Directory
 from faults import NotNow
 from harness import PATIENCE, base, daemon, say
@@ -11,6 +12,7 @@ from schedule import Fault
 from seeded import Failure
 from smb import Samba
 from walk_admin import MONITOR_S
+from walk_deletions import Deletions
 from walk_health import Health
 from walk_history import History
 from walk_outages import OutageAdmin, join_domain
@@ -39,7 +41,8 @@ class Walk(seeded.Run):
         self.watch = Watch(self.path)
         self.admin = OutageAdmin(cluster, lambda text: say("  " + " ".join(text.split())), self.watch, args.seed, login)
         self.users, self.health = self.admin.users, Health(self.admin, self.watch)
-        for thread in self.watch, self.users, self.health:
+        self.deletions = [Deletions(self.admin, self.watch, k, args.seed, LOCAL_LOGIN) for k in self.nodes]
+        for thread in self.watch, self.users, self.health, *self.deletions:
             thread.start()
         self.clients = self.start_clients(args.seed)
         self.visitors = self.start("walk_visitors.py", login, ",".join(map(self.admin.address, self.nodes)),
@@ -107,7 +110,8 @@ class Walk(seeded.Run):
     def wait_served(self):
         begin = cleaned = time.monotonic()
         while text := self.lacks():
-            if not all(thread.is_alive() for thread in (self.watch, self.users, self.health, self.admin.fstab)) or \
+            threads = self.watch, self.users, self.health, self.admin.fstab, *self.deletions
+            if not all(thread.is_alive() for thread in threads) or \
                     self.clients.poll() is not None or self.visitors.poll() is not None:
                 raise Failure("the walk's own watch or clients have ended")
             if time.monotonic() - begin > WHOLE_S * PATIENCE:
@@ -153,7 +157,8 @@ class Walk(seeded.Run):
 
     def end_clients(self):
         """Whether each has got its answer"""
-        self.users.ending.set()
+        for thread in self.users, *self.deletions:
+            thread.ending.set()
         self.clients.stdin.close()
         self.visitors.stdin.close()
         self.visitors.wait()
@@ -196,7 +201,7 @@ def check(path):
     """The kinds of violations, with their numbers; prints them"""
     with open(path) as f:
         history = History(line for line in f if line.endswith("\n"))
-    checks = check_locks, check_users, check_nodes, check_health, check_addresses, check_outages
+    checks = check_locks, check_users, check_nodes, check_health, check_addresses, check_outages, check_deletions
     violations = seeded.violations_of(*(one.check(history) for one in checks))
     wholes = [e.end for e in history.events["whole"]] or [0]
     if not history.events["end"]:       # requests that are under way are not in the history yet
@@ -206,4 +211,4 @@ def check(path):
         v.text += f" ({v.at / 1e9 - wholes[0]:.0f} s into the walk)"
     return seeded.tell(violations, history.story(), always=(
         "spared", "needless", "overdone", "restarted", "blamed", "unnoticed", "uprooted", "hasty", "twice", "stranded",
-        "cut-off", "nowhere", "login"))
+        "cut-off", "nowhere", "login", "vanished", "cancelled"))

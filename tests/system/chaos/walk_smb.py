@@ -10,7 +10,7 @@ import smb3
 UNACKNOWLEDGED_MS = 32000
 
 
-def connect(address: str) -> smb3.Connection:
-    smb = smb3.Connection(address, silence_s=smb3.MACOS_SILENCE_S)
+def connect(address: str, unconnected: socket.socket | None = None) -> smb3.Connection:
+    smb = smb3.Connection(address, unconnected, silence_s=smb3.MACOS_SILENCE_S)
     smb.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_USER_TIMEOUT, UNACKNOWLEDGED_MS)
     return smb
