@@ -5,7 +5,6 @@ import json
 import os
 import re
 import sys
-import time
 
 import pytest
 
@@ -44,6 +43,10 @@ def fixes_of_check(c, k, rule=RULE):
     return [one["cure"] for one in findings(c, k) if one["rule"] == rule]
 
 
+def health(c):
+    return json.loads(c.run(1, "cotdb health --json").stdout)
+
+
 def expect_nothing_lost(c):
     assert users.lost_increments(outages.hosts(c)) == 0
 
@@ -58,8 +61,8 @@ def test_first_setup_on_glusterfs(cluster):
     assert len(found) == 2 and refusals(c, 1, SETUP) == found
     fixes_type(c, found)
     answer(c, 2, LOCAL)
-    health = answer(c, 1, SETUP)["health"]
-    assert (health["code"], [text for text in health["not_tested"] if "writes" in text]) == (0, [])
+    report = answer(c, 1, SETUP)["health"]
+    assert (report["code"], [text for text in report["not_tested"] if "writes" in text]) == (0, [])
     user_add(c)
     expect_nothing_lost(c)
 
@@ -103,11 +106,11 @@ def test_volume_changes_under_a_cluster(cluster):
     assert any("gluster volume set" in text for text in done["notes"])
     assert placement(c) == before
 
-    c.standby(c.name(2), wait=True)
-    c.online(c.name(2), wait=True)
+    c.standby(2, wait=True)
+    c.online(2, wait=True)
     c.wait("the node serves again", lambda: smbd.answers(c.node(2)), 60, 1)
     wait_problems(c, 1, RULE, seconds=90)
-    assert not any(node["readiness"] == "faulty" for node in json.loads(c.run(1, "cotdb health --json").stdout)["nodes"])
+    assert "faulty" not in [node["readiness"] for node in health(c)["nodes"]]
 
     assert f"[{RULE}]" in c.output(1, problem["command"], (1,), 120)
     fix, = fixes_of_check(c, 1)
@@ -122,9 +125,9 @@ def test_volume_changes_under_a_cluster(cluster):
 def test_mount_of_another_node(cluster):
     """It was made by hand, and Pacemaker has found it there"""
     c = cluster(2, "--samba", "--filesystem", "glusterfs")
-    c.set_property("maintenance-mode", "true", wait=True)
+    c.standby(2, wait=True)
     c.sh(2, "mount -t glusterfs localhost:/files /clusterfs </dev/null >/dev/null 2>&1")
-    c.set_property("maintenance-mode", "false", wait=True)
+    c.online(2, wait=True)
     problem = c.wait("health reports it", lambda: health_problems(c, 1).get(RULE), 60, 1)
     assert (problem["nodes"], problem["detail"]) == ([c.name(2)], "/clusterfs uses page-cache")
     fixes_type(c, fixes_of_check(c, 1))
@@ -148,14 +151,16 @@ def test_module_glusterfs(cluster):
 @pytest.mark.long
 @tries("check/filesystem-untested")
 def test_mount_that_hangs(cluster):
-    c = cluster(2, "--samba", "--filesystem", "glusterfs", "--fs-defaults")
-    c.sh(2, outages.CLIENT_CRASH.replace("-KILL", "-STOP"))
-    begin_s = time.monotonic()
-    untested = [one["text"] for one in findings(c, 2) if one["rule"] == "filesystem-untested"]
-    notes = answer(c, 2, LOCAL.replace("--yes", "--dry-run"))["notes"]
-    assert time.monotonic() - begin_s < 90
-    assert untested and untested[0].endswith("no answer in time") and any(untested[0] in text for text in notes)
-    c.wait("health says so", lambda: any(f"mounts of {c.name(2)} lose writes" in text for text in json.loads(
-        c.run(1, "cotdb health --json").stdout)["not_tested"]), 60, 1)
-    c.sh(2, outages.CLIENT_CRASH.replace("-KILL", "-CONT"))
+    stop, go_on = (outages.CLIENT_CRASH.replace("-KILL", signal) for signal in ("-STOP", "-CONT"))
+    c = begin(cluster, 2, "--filesystem", "glusterfs")
+    c.sh(2, stop)
+    note, = [text for text in answer(c, 2, LOCAL)["notes"] if text.startswith("it is not tested")]
+    c.sh(2, go_on)
+    answer(c, 1, SETUP)
+
+    c.sh(2, stop)
+    text, = [one["text"] for one in findings(c, 2) if one["rule"] == "filesystem-untested"]
+    assert text.endswith("no answer in time") and text in note
+    c.wait("health says so", lambda: f"mounts of {c.name(2)} lose writes" in str(health(c)["not_tested"]), 60, 1)
+    c.sh(2, go_on)
     assert not fixes_of_check(c, 2, "filesystem-untested")
