@@ -280,23 +280,23 @@ struct nt_status pdb_update_sam_account(struct samu *account)
 	return status;
 }
 
+/* A failure cancels Samba's transaction (tdb_update_sam()). Another RID means that the user was deleted and added again. */
 bool init_samu_from_buffer(struct samu *account, uint32_t level, uint8_t *record, uint32_t len)
 {
 	if (samba_load() && storing.account != nullptr && current == nullptr) {
 		current = samba.samu_new(nullptr);
-		if (current == nullptr || !samba.init_samu_from_buffer(current, level, record, len))
+		if (current == nullptr ||
+		    !samba.init_samu_from_buffer(current, level, record, len) ||
+		    samba.pdb_get_user_rid(current) != samba.pdb_get_user_rid(storing.account) ||
+		    !update_repeat(&storing, current))
 			return false;
 	}
 	return samba.init_samu_from_buffer(account, level, record, len);
 }
 
-/* A failure cancels Samba's transaction. Another RID means that the user was deleted and added again. */
 uint32_t init_buffer_from_samu(uint8_t **record, struct samu *account, bool is_size_only)
 {
 	if (!samba_load() || account != storing.account || current == nullptr)
 		return samba.init_buffer_from_samu(record, account, is_size_only);
-	if (samba.pdb_get_user_rid(current) != samba.pdb_get_user_rid(account) ||
-	    !update_repeat(&storing, current))
-		return NOT_ENCODED;
 	return samba.init_buffer_from_samu(record, current, is_size_only);
 }
