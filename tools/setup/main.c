@@ -92,6 +92,7 @@ static void setup_plan(struct setup *s)
 		if (has_ground)
 			(void)step_take(s, pacemaker_plan);
 		continuous_read(s);
+		s->restarts_smbd = restart_is_needed(s);
 		if (s->stage == SETUP_DONE
 			? s->refusals.n == 0
 			: s->n_shares > 0 && (has_ground || s->stage == SETUP_NEW))
@@ -276,7 +277,8 @@ static int undo_apply(struct setup *s)
 static bool needs_all_nodes(const struct setup *s)
 {
 	return !s->is_dry && !s->is_undo &&
-	       (s->stage == SETUP_NEW || domain_is_joined_later(s) || continuous_needs_restart(s));
+	       (s->stage == SETUP_NEW || domain_is_joined_later(s) || continuous_needs_restart(s) ||
+		kinds_need_restart(s));
 }
 
 /* The other command has asked the scheduler about the cluster as it is, and may have a node stopped */

@@ -6,7 +6,6 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include "daemon/samba/share.h"
 #include "takeover.h"
 #include "tools/common/name.h"
 #include "tools/common/run.h"
@@ -151,7 +150,8 @@ size_t registry_share_named(struct setup *s, const struct smb_conf *conf, const 
 
 	if (section == 0 && is_trial(s))
 		return 0;
-	if (section == 0 || !share_has_files(conf, section))
+	if (section == 0 || smb_conf_bool(conf, section, "printable", false) ||
+	    name_equal(share, "IPC$"))
 		refusal = text_format("%s %s: there is no such file share; add it with --share",
 				      option, share);
 	else if (samba_index_find(&s->registry.own_index, share) == 0 &&
@@ -332,7 +332,7 @@ static void change_plan(struct setup *s, const struct registry_change *change)
 void registry_plan(struct setup *s)
 {
 	struct registry_changes changes = { .n = 0 };
-	struct texts to_close = { .n = 0 };
+	struct closing closing;
 
 	if (s->stage == SETUP_DONE && s->registry.text == NULL) {
 		texts_add(&s->plan, "registry: when cotdb is active, add what is missing");
@@ -343,9 +343,9 @@ void registry_plan(struct setup *s)
 	for (size_t i = 0; i < changes.n; i++)
 		change_plan(s, &changes.of[i]);
 	write_through_plan(s, &changes);
-	shares_to_close_find(s, &changes, &to_close);
-	shares_close_plan(s, &to_close);
-	texts_free(&to_close);
+	closing = closing_find(s, &changes);
+	closing_plan(s, &closing);
+	closing_free(&closing);
 	mount_lists_plan(s);
 	sid_plan(s);
 	if (s->takeover.is_conf_usable && (changes.n > 0 || s->registry.text == NULL))

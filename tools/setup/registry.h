@@ -76,11 +76,17 @@ bool continuous_is_persistent(const struct setup *s, const char *share);
 void write_through_plan(struct setup *s, const struct registry_changes *changes);
 
 /* share_close.c */
-void shares_to_close_find(const struct setup *s, const struct registry_changes *changes,
-			  struct texts *shares);
-void shares_close_plan(struct setup *s, const struct texts *shares);
-/* As registry_changes_write(), and returns when the clients that were connected to these shares are gone */
-int shares_close_and_write(struct setup *s, const struct texts *shares,
-			   const struct registry_changes *changes);
+struct closing {
+	struct texts shares; /* that must have no client when the changes are written */
+	struct texts marked; /* that setup makes or has made unavailable, and opens again */
+};
+/* The result is the caller's until closing_free() */
+struct closing closing_find(const struct setup *s, const struct registry_changes *changes);
+void closing_free(struct closing *c);
+void closing_plan(struct setup *s, const struct closing *c);
+/* Returns when the shares are unavailable, and have no client */
+int closing_begin(struct setup *s, struct closing *c);
+/* Makes them available again. smbd has yet to reload. */
+int closing_end(struct setup *s, const struct closing *c);
 
 #endif

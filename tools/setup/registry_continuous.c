@@ -102,6 +102,7 @@ static void setting_add(const struct setup *s, const char *share, const char *na
 	struct registry_change *change = registry_change_of(changes, share);
 
 	layout_set(&change->pairs, name, value);
+	change->closes_share |= !change->is_new && strcmp(name, POSIX_LOCKING) == 0;
 	free(change->effect);
 	change->effect = text_copy(
 	    is_persistent(s) ? "gets persistent handles, which Samba calls experimental" LOCKS
@@ -173,11 +174,5 @@ void continuous_notes_add(struct setup *s)
 	/* vfswrap_offload_write_send() never syncs, and no setting turns it off */
 	texts_add(&s->notes, "Write-through does not cover copies within the server, or changes "
 			     "to names and attributes. The loss of a node can undo those.");
-	/* brl_unlock_windows_default() releases the kernel's lock only while posix locking is on */
-	if (!s->holds_smbd && !s->restarts_smbd && s->plan.n > 0)
-		texts_add(&s->notes,
-			  "Clients should reopen files that they have locked. Until then, "
-			  "other shares, NFS and local programs may find those locked even after "
-			  "an unlock.");
 	free(shares);
 }

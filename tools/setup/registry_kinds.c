@@ -35,6 +35,26 @@ bool kinds_explain(const struct setup *s, const char *section, const char *name)
 	       (strcmp(name, POSIX_LOCKING) == 0 || strcmp(name, OPLOCKS) == 0);
 }
 
+static bool has_settings_of(const struct smb_conf *conf, size_t section, enum share_kind kind)
+{
+	return smb_conf_bool(conf, section, POSIX_LOCKING, true) == (kind == SHARE_MIXED) &&
+	       smb_conf_bool(conf, section, OPLOCKS, true) != (kind == SHARE_MIXED);
+}
+
+/* Each login makes a copy of [homes], which neither a reload nor close-share ends (lp_add_home(), lp_killunused()) */
+bool kinds_need_restart(const struct setup *s)
+{
+	const struct smb_conf *conf = &s->registry.effective;
+	const enum share_kind kind = kind_named(s, "homes");
+	const size_t section = kind != SHARE_UNDECIDED ? samba_section_find(conf, "homes") : 0;
+
+	if (section == 0 || has_settings_of(conf, section, kind))
+		return false;
+	return !texts_have_name(&s->continuous, "homes") ||
+	       texts_have_name(&s->smb_only, "homes") ||
+	       smb_conf_bool(conf, section, POSIX_LOCKING, true);
+}
+
 /* ---- who else uses a share's files ---- */
 
 struct search {
@@ -54,7 +74,8 @@ static bool has_posix_locks(const struct search *q, size_t section)
 
 	if (c->is_fresh || c->named != SHARE_UNDECIDED)
 		return c->named == SHARE_MIXED;
-	return share_has_own_files(q->conf, section) &&
+	/* A share that is unavailable now may be opened again */
+	return !smb_conf_bool(q->conf, section, "printable", false) &&
 	       share_kind_of(q->conf, section) != SHARE_SMB_ONLY;
 }
 
@@ -146,10 +167,9 @@ static void settings_add(const struct smb_conf *conf, size_t section, enum share
 	const char *name = conf->sections[section].name;
 	struct registry_change *change = registry_change_find(changes, name);
 	const bool is_new = change != nullptr && change->is_new, is_mixed = kind == SHARE_MIXED;
-	const bool has_posix = smb_conf_bool(conf, section, POSIX_LOCKING, true);
 	const bool has_leases = smb_conf_bool(conf, section, OPLOCKS, true);
 
-	if (!is_new && has_posix == is_mixed && has_leases != is_mixed)
+	if (!is_new && has_settings_of(conf, section, kind))
 		return;
 	change = registry_change_of(changes, name);
 	change->closes_share = !is_new;

@@ -247,26 +247,26 @@ void shares_compare(struct setup *s, struct registry_changes *changes)
 int registry_write_shares(struct setup *s)
 {
 	struct registry_changes changes = { .n = 0 };
-	struct texts to_close = { .n = 0 };
+	struct closing closing;
 	int code = 0;
 
 	shares_compare(s, &changes);
-	shares_to_close_find(s, &changes, &to_close);
+	closing = closing_find(s, &changes);
 	for (size_t i = 0; i < changes.n; i++)
 		s->changes_shares |= !changes.of[i].is_new;
 	if (s->refusals.n > 0)
 		code = tool_fail(s->t, TOOL_EXIT_FAILED, "%s", s->refusals.text[0]);
 	if (code == 0 && changes.n > 0 && s->takeover.has_served)
 		code = takeover_share_permissions(s);
-	if (code == 0 && to_close.n > 0)
-		code = shares_close_and_write(s, &to_close, &changes);
-	else if (code == 0 && changes.n > 0)
+	if (code == 0 && changes.n > 0 && (code = closing_begin(s, &closing)) == 0)
 		code = registry_changes_write(s, &changes);
+	if (code == 0)
+		code = closing_end(s, &closing);
 	if (code == 0 && changes.n == 1)
 		report_step(s, "the share [%s] is in the registry", changes.of->section);
 	else if (code == 0 && changes.n > 1)
 		report_step(s, "%zu shares are in the registry", changes.n);
-	texts_free(&to_close);
+	closing_free(&closing);
 	registry_changes_free(&changes);
 	return code;
 }

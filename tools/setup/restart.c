@@ -23,7 +23,7 @@ static void updates_refuse(struct setup *s)
 bool restart_is_needed(const struct setup *s)
 {
 	return !s->holds_smbd && !s->owned.smbd->is_stopped &&
-	       (winbindd_needs_restart(s) || continuous_needs_restart(s));
+	       (winbindd_needs_restart(s) || continuous_needs_restart(s) || kinds_need_restart(s));
 }
 
 void restart_plan(struct setup *s)

@@ -149,7 +149,6 @@ struct setup {
 	enum setup_stage stage;
 	struct setup_owned owned;
 	bool is_cotdb_active;	   /* on this node, at the beginning */
-	bool may_be_repeated;	   /* an interrupted command may have been this one */
 	bool holds_smbd;	   /* until the registry is written */
 	bool may_change_ids;	   /* of files: no smbd runs, or is about to */
 	bool samba_has_persistent; /* persistent handles; false without --continuous */
@@ -393,6 +392,7 @@ int mount_lists_end(struct setup *s);
 /* registry_kinds.c */
 /* Whether an option that names the section's kind decides that setting */
 bool kinds_explain(const struct setup *s, const char *section, const char *name);
+bool kinds_need_restart(const struct setup *s);
 
 /* registry_continuous.c */
 /* Asks the installed Samba what it can do */

@@ -1,151 +1,145 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * share_close.c: disconnects the clients of the shares whose locking changes (registry.h).
+ * share_close.c: keeps clients out of the shares whose locking changes (registry.h).
  *
  * An open file must not meet the new settings. It would keep its lease. smbd releases its locks in the kernel only while
- * POSIX locks are on, and panics if they are on and it has taken none (decrement_lock_ref_count()).
+ * POSIX locks are on, and panics if they are on and it has taken none (decrement_lock_ref_count()). smbd loads the
+ * registry again at many occasions, even between two connections that it closes (conn_force_tdis_done()), and clients
+ * connect again at once. So a share is unavailable, and has no client, when its settings change.
  *
- * An smbd goes by the settings that it has loaded. At close-share it first closes the share's files, and then loads the
- * registry again (conn_force_tdis_done()). So the new settings are written just before, and no reload comes in between:
- * the share is closed with its old settings, and a client that connects again at once gets the new ones.
+ * MARK says that setup has made the share unavailable. After an interruption, any later run opens it again.
  */
 #include "config.h"
 #include "registry.h"
 
 #include <stdlib.h>
-#include "tools/common/name.h"
+#include "daemon/samba/share.h"
 
-#define ADVICE "; see smbstatus --shares, and run this command again"
+#define AVAILABLE "available"
+#define MARK	  "cotdb:closed by setup"
 
-/* The connections to shares on all nodes, as "tcons" (source3/utils/status_json.c). The caller puts the result. NULL:
- * they are not known. */
-static json *connections_read(void)
+/* Adds the share of each connection to one of these shares, on all nodes (source3/utils/status_json.c). False: they are
+ * not known. */
+static bool connections_find(const struct texts *shares, struct texts *connected)
 {
 	char *text = command_output(WORDS("smbstatus", "--json", "--shares"));
-	json *answer = text != nullptr ? json_tokener_parse(text) : nullptr;
-
-	free(text);
-	return answer;
-}
-
-/* smbd serves [homes] under each user's name (lp_add_home()) */
-static bool is_closed(const struct setup *s, const struct texts *shares, const char *service)
-{
-	return texts_have_name(shares, service) ||
-	       (texts_have_name(shares, "homes") && !name_equal(service, "IPC$") &&
-		samba_section_find(&s->registry.effective, service) == 0);
-}
-
-/* The ids of the connections to these shares, each with the name of its share. The caller puts the result. NULL: they
- * are not known. */
-static json *clients_find(const struct setup *s, const struct texts *shares)
-{
-	json *all = connections_read(),
-	     *found = all != nullptr ? json_object_new_object() : nullptr;
+	json *all = text != nullptr ? json_tokener_parse(text) : nullptr;
+	const bool is_known = field(all, "tcons") != nullptr;
 
 	FOR_EACH_MEMBER (one, field(all, "tcons")) {
-		const char *service = field_text(lh_entry_v(one), "service", "");
+		const char *share = field_text(lh_entry_v(one), "service", "");
 
-		if (is_closed(s, shares, service))
-			add_text(found, member_name(one), service);
+		if (texts_have_name(shares, share))
+			texts_add(connected, "%s", share);
 	}
 	json_object_put(all);
-	return found;
+	free(text);
+	return is_known;
 }
 
-/* A run that was interrupted after the change may not have closed the shares yet */
-void shares_to_close_find(const struct setup *s, const struct registry_changes *changes,
-			  struct texts *shares)
+struct closing closing_find(const struct setup *s, const struct registry_changes *changes)
 {
-	const struct texts *named[] = { &s->smb_only, &s->mixed };
+	const struct smb_conf *conf = &s->registry.effective, *own = &s->registry.own;
+	struct closing c = {};
 
-	if (s->may_change_ids || s->restarts_smbd)
-		return;
-	for (size_t i = 0; i < changes->n; i++)
-		if (changes->of[i].closes_share)
-			texts_add(shares, "%s", changes->of[i].section);
-	for (size_t i = 0; i < COUNT(named) && s->may_be_repeated; i++)
-		for (size_t k = 0; k < named[i]->n; k++)
-			if (!texts_have_name(shares, named[i]->text[k]) &&
-			    samba_section_find(&s->registry.effective, named[i]->text[k]) != 0)
-				texts_add(shares, "%s", named[i]->text[k]);
+	for (size_t i = 1; i < own->n_sections; i++)
+		if (share_turns_on(own, i, MARK))
+			texts_add(&c.marked, "%s", own->sections[i].name);
+	for (size_t i = 0; i < changes->n && !s->may_change_ids && !s->restarts_smbd; i++) {
+		const char *share = changes->of[i].section;
+
+		if (!changes->of[i].closes_share)
+			continue;
+		texts_add(&c.shares, "%s", share);
+		if (smb_conf_bool(conf, samba_section_find(conf, share), AVAILABLE, true))
+			texts_add(&c.marked, "%s", share);
+	}
+	return c;
 }
 
-void shares_close_plan(struct setup *s, const struct texts *shares)
+void closing_free(struct closing *c)
 {
-	json *clients = shares->n > 0 ? clients_find(s, shares) : nullptr;
-	char *names = texts_join(shares, "], [");
+	texts_free(&c->shares);
+	texts_free(&c->marked);
+}
 
-	if (clients != nullptr)
+void closing_plan(struct setup *s, const struct closing *c)
+{
+	char *names = texts_join(&c->shares, "], [");
+	struct texts connected = {};
+
+	if (c->shares.n > 0 && connections_find(&c->shares, &connected))
 		texts_add(
 		    &s->plan,
-		    "close [%s] on all nodes for the change: clients lose their open files and "
-		    "locks there, and can connect again at once (connections now: %d)",
-		    names, json_object_object_length(clients));
-	else if (shares->n > 0)
+		    "close [%s] on all nodes during the change, for some seconds: clients lose "
+		    "their open files and locks there (connections now: %zu)",
+		    names, connected.n);
+	else if (c->shares.n > 0)
 		setup_refuse(s, "[%s] must be closed for the change, but smbstatus --shares fails",
 			     names);
-	json_object_put(clients);
+	for (size_t i = 0; i < c->marked.n; i++)
+		if (!texts_have_name(&c->shares, c->marked.text[i]))
+			texts_add(&s->plan, "open [%s] again, which an interrupted run has closed",
+				  c->marked.text[i]);
+	texts_free(&connected);
 	free(names);
 }
 
-struct closing {
-	const struct setup *s;
-	const struct texts *shares;
-	json *clients; /* at the beginning */
-};
-
-static bool have_left(void *arg, struct verdict *v)
+static int availability_set(struct setup *s, const struct texts *shares, bool is_available)
 {
-	const struct closing *c = arg;
-	json *now = clients_find(c->s, c->shares);
-
-	if (now == nullptr)
-		return not_yet(v, "smbstatus --shares fails");
-	v->total = v->done = (size_t)json_object_object_length(c->clients);
-	FOR_EACH_MEMBER (one, c->clients)
-		v->done -= json_object_object_get_ex(now, member_name(one), nullptr) != 0;
-	json_object_put(now);
-	return v->done == v->total || not_yet(v, "smbd has not closed all connections");
-}
-
-static int close_send(struct setup *s, const char *share)
-{
-	return command_change(s, WORDS("smbcontrol", "--", "all", "close-share", share), nullptr);
-}
-
-/* The names under which [homes] is served, and the wait */
-static int close_finish(struct setup *s, struct closing *c)
-{
-	const struct wait w = { s->t, s->t->deadline_ms, "setup is unfinished", ADVICE };
+	struct registry_changes changes = {};
 	int code = 0;
 
-	FOR_EACH_MEMBER (one, c->clients) {
-		const char *service = json_object_get_string(lh_entry_v(one));
+	for (size_t i = 0; i < shares->n; i++) {
+		struct registry_change *change = registry_change_of(&changes, shares->text[i]);
 
-		if (code == 0 && !texts_have_name(c->shares, service))
-			code = close_send(s, service);
+		layout_set(&change->pairs, AVAILABLE, is_available ? "yes" : "no");
+		layout_set(&change->pairs, MARK, "yes");
+		change->deleted = is_available ? MARK : nullptr;
 	}
-	return code != 0 ? code : wait_for(&w, have_left, c);
+	if (changes.n > 0)
+		code = registry_changes_write(s, &changes);
+	registry_changes_free(&changes);
+	return code;
 }
 
-int shares_close_and_write(struct setup *s, const struct texts *shares,
-			   const struct registry_changes *changes)
+/* Sends close-share again for a client that has got in before its smbd has reloaded */
+static bool all_have_left(void *shares, struct verdict *v)
 {
-	struct closing c = { s, shares, clients_find(s, shares) };
-	int code = 0;
+	struct texts connected = {}, sent = {};
+	bool have_left =
+	    connections_find(shares, &connected) || not_yet(v, "smbstatus --shares fails");
 
-	if (c.clients == nullptr)
-		return tool_fail(s->t, TOOL_EXIT_FAILED,
-				 "setup is unfinished: smbstatus fails" ADVICE);
-	/* An smbd whose client has left the share forgets it (lp_killunused()), and so loads it anew when it is needed */
-	if (changes->n > 0 &&
-	    (code = command_change(s, WORDS("smbcontrol", "all", "reload-config"), nullptr)) == 0)
-		code = registry_changes_write(s, changes);
-	for (size_t i = 0; code == 0 && i < shares->n; i++)
-		code = close_send(s, shares->text[i]);
-	if (code == 0)
-		code = close_finish(s, &c);
-	json_object_put(c.clients);
-	return code;
+	for (size_t i = 0; i < connected.n; i++) {
+		if (texts_have(&sent, connected.text[i]))
+			continue;
+		texts_add(&sent, "%s", connected.text[i]);
+		free(command_output(
+		    WORDS("smbcontrol", "--", "all", "close-share", connected.text[i])));
+		have_left = not_yet(v, "[%s] still has clients", connected.text[i]);
+	}
+	texts_free(&sent);
+	texts_free(&connected);
+	return have_left;
+}
+
+int closing_begin(struct setup *s, struct closing *c)
+{
+	const struct wait w = { s->t, s->t->deadline_ms, "setup is unfinished",
+				"; see smbstatus --shares. The share stays closed until you run "
+				"cotdb setup again" };
+	int code;
+
+	if (c->shares.n == 0)
+		return 0;
+	if ((code = availability_set(s, &c->marked, false)) != 0 ||
+	    (code = command_change(s, WORDS("smbcontrol", "all", "reload-config"), nullptr)) != 0)
+		return code;
+	return wait_for(&w, all_have_left, &c->shares);
+}
+
+int closing_end(struct setup *s, const struct closing *c)
+{
+	s->changes_shares |= c->marked.n > 0;
+	return availability_set(s, &c->marked, true);
 }

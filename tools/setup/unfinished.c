@@ -46,7 +46,6 @@ void unfinished_find(struct setup *s)
 	const bool is_known = noted != NULL && strcmp(noted, "true") != 0;
 	char *own = request_command(s);
 
-	s->may_be_repeated = noted != NULL && (!is_known || is_same(noted, own));
 	if (s->stage == SETUP_HELD && !s->is_undo && !request_is_complete(s))
 		setup_refuse(s, "an earlier setup is unfinished; %s%s",
 			     is_known ? "continue it with: " : "repeat it with all its options",

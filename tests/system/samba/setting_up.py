@@ -181,9 +181,19 @@ def expect_serves(c, *addresses, share="projects"):
         assert c.name(1) in smbclient(c, address, "get hello -", share).stdout
 
 
-def expect_no_finding(c, *numbers):
+def share_add(share, path, options=""):
+    """The commands of doc/shares.md"""
+    return "; ".join([f"net conf addshare {share} {shlex.quote(path)} {options}", *(
+        shlex.join(["net", "conf", "setparm", share, *line.split(" = ")]) for line in smbd.SHARE_CONF.splitlines())])
+
+
+def expect_no_finding(c, *numbers, asks_kinds=False):
+    """asks_kinds: except for the question about shares that were taken over"""
     for k in numbers:
         said = c.run(k, "cotdb check").stdout
+        if asks_kinds:
+            said, n = re.subn(r"(?m)^.* \[share-kind\]\n.*\n", "", said)
+            assert n > 0, said
         assert said == "0 errors, 0 warnings\n", said
 
 

@@ -8,7 +8,7 @@ import json
 import pytest
 
 from fix_claims import tries
-from setting_up import SETUP, answer, begin, prepare_by_hand, smbd, user_add
+from setting_up import SETUP, answer, begin, prepare_by_hand, share_add, smbd, user_add
 from smb import Samba
 
 LIST = "'fileid:mntdir allow'"
@@ -97,7 +97,7 @@ def test_a_new_mount_holds_its_locks(cluster):
 def test_lists(cluster):
     c = set_up(cluster)
     mount(c, "other", OTHER)
-    c.sh(1, f"net conf addshare other '{OTHER}' writeable=y; net conf setparm projects {LIST} /clusterfs")
+    c.sh(1, f"{share_add('other', OTHER, 'writeable=y')}; net conf setparm projects {LIST} /clusterfs")
     done = answer(c, 1, "cotdb setup --yes")
     assert not done["changed"] and done["kept"] == ["registry: [projects] fileid:mntdir allow = /clusterfs"]
     assert lock_holds(c, "other")

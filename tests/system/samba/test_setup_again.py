@@ -8,7 +8,8 @@ import pytest
 
 from fix_claims import tries
 from setting_up import DISTRIBUTION_CONF, SETUP, answer, begin, expect_no_finding, expect_serves, expect_verified, \
-    health_problems, killed_after_one_change, prepare_by_hand, refuses, smbclient, smbd, ssh_allow, state, user_add
+    health_problems, killed_after_one_change, prepare_by_hand, refuses, share_add, smbclient, smbd, ssh_allow, state, \
+    user_add
 from operating import engines, places
 
 pytestmark = pytest.mark.long
@@ -151,7 +152,7 @@ def test_a_pair_with_a_second_filesystem(cluster):
         c.sh(k, "mkdir -p /run/second /run/clusterfs/second")
     c.sh(1, f"""set -e; echo 'primitive p_second Filesystem params device=/run/clusterfs/second directory=/run/second \
         fstype=none options=bind force_clones=true\nclone c_second p_second' | crm -F configure load update -
-        net conf delshare projects; net conf addshare a /run/second; net conf addshare b /clusterfs/projects
+        net conf delshare projects; {share_add("a", "/run/second")}; {share_add("b", "/clusterfs/projects")}
         {SETTLE}""")
     done = answer(c, 1, "cotdb setup --yes")
     assert not done["kept"] and not done["plan"]

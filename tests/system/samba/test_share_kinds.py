@@ -8,7 +8,7 @@ import pytest
 from fix_claims import tries
 from harness import build
 from operating import places
-from setting_up import SETUP, answer, begin, killed_after_one_change, prepare_by_hand, refuses, smbd, user_add, write
+from setting_up import SETUP, answer, begin, prepare_by_hand, refuses, smbd, user_add, write
 from share_clients import client, writes_through
 import manual
 import smb3
@@ -134,6 +134,10 @@ def test_shares_of_release_0_7(cluster):
     assert not answer(c, 1, "cotdb setup --smb-only projects --mixed scratch --dry-run")["changed"]
 
     leased = client("projects", DURABLE)
+    for name in "second", "third":      # smbd reloads between the connections that it closes
+        assert not leased.smb.tree_connect("projects")
+        status, handle = leased.smb.open(name, smb3.SHARE_NONE)
+        assert status == leased.smb.lock(handle, 0) == smb3.SUCCESS
     answer(c, 1, "cotdb setup --mixed projects --smb-only scratch --yes")
     expect_closed(c, leased)
     assert is_mixed(c, "projects", "projects") and not is_mixed(c, "scratch", "scratch")
@@ -158,11 +162,22 @@ def test_exports_and_interruptions(cluster):
     refuses(c, "cotdb setup --smb-only both", "overlaps the NFS export")
     refuses(c, "cotdb setup --mixed typo", "--mixed typo: there is no such file share")
 
-    # As if the run had ended between the change and the close
-    leased = client("projects", DURABLE)
-    assert killed_after_one_change(c, "cotdb setup --mixed projects")
-    c.sh(1, "net conf setparm projects oplocks no && net conf setparm projects 'posix locking' yes && "
-            "net conf setparm projects 'durable handles' no")
-    assert "close [projects]" in str(answer(c, 1, "cotdb setup --mixed projects --yes")["plan"])
-    expect_closed(c, leased)
-    assert is_mixed(c, "projects", "projects")
+    # A run that ends while the share is closed
+    c.sh(1, "mkdir /run/spy; printf '#!/bin/sh\\nkill -9 $PPID\\n' >/run/spy/smbcontrol; chmod +x /run/spy/*")
+    assert c.run(1, "PATH=/run/spy:$PATH cotdb setup --mixed projects --yes", 300).returncode == 137
+    assert "available = no" in settings(c, "projects")
+    assert "open [projects] again" in str(answer(c, 1, "cotdb setup --yes")["plan"])
+    assert not is_mixed(c, "projects", "projects")
+
+    # A share that the admin has closed stays so
+    c.sh(1, "net conf setparm projects available no")
+    answer(c, 1, "cotdb setup --mixed projects --yes")
+    assert {"available = no", "oplocks = no"} <= settings(c, "projects")
+
+    c.sh(1, """set -e; mkdir -pm 1777 /clusterfs/home/smbuser
+        net conf setparm homes path /clusterfs/home/%S; net conf setparm homes 'read only' no""")
+    at_home = client(smbd.USER, PLAIN)
+    assert "restart smbd on all nodes" in str(answer(c, 1, "cotdb setup --mixed homes --yes")["plan"])
+    with pytest.raises(Lost):
+        at_home.write(0, b"x")
+    assert is_mixed(c, smbd.USER, "home/smbuser")

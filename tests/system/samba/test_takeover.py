@@ -98,7 +98,7 @@ def test_takeover(cluster):
                  "encrypt = if_required"):
         assert line in settings
     assert "interfaces" not in settings
-    expect_no_finding(c, 1, 2)
+    expect_no_finding(c, 1, 2, asks_kinds=True)
     assert not answer(c, 1, TAKE_OVER)["changed"]
 
     # The cluster's databases outlast an undo, and the old server goes on without them
@@ -205,7 +205,7 @@ def test_username_map_and_interfaces(cluster, interfaces):
     prepare_by_hand(c, TAKE_OVER)
     assert answer(c, 1, TAKE_OVER + " --yes")["health"]["code"] == 0
     assert c.sh(2, "stat -c %U:%a /clusterfs/.cotdb /clusterfs/.cotdb/username.map") == "root:700\nroot:600\n"
-    expect_no_finding(c, 1, 2)
+    expect_no_finding(c, 1, 2, asks_kinds=True)
     for k in 1, 2:
         c.standby(3 - k, at=k, wait=True)
         for address in smbd.ADDRESSES:

@@ -64,7 +64,7 @@ def test_local_groups_keep_their_gids(cluster):
     for k in 2, 1:
         assert readers(c, k, "finance") == ["payroll"] and readers(c, k, "trainees") == ["intern"]
         expect_one_sid_for_each_gid(c, k)
-    expect_no_finding(c, 1, 2)
+    expect_no_finding(c, 1, 2, asks_kinds=True)
 
     assert "WARNING" not in str(undo(c)["plan"])
     with single_server(c, has_winbindd=True):

@@ -73,7 +73,7 @@ def test_there_and_back(backend, seed, name):
         expect_stranger(first)
         for k in 2, 1:
             expect_same(before, server.answers(k, name="FILES"))
-        expect_no_finding(c, 1, 2)
+        expect_no_finding(c, 1, 2, asks_kinds=True)
         assert not answer(c, 1, command)["changed"]
 
         # The domain accepts the previous password, too
