@@ -11,6 +11,7 @@
 #include "undo.h"
 
 #include <stdlib.h>
+#include "tools/check/smbd.h"
 #include "tools/common/name.h"
 #include "tools/smb_conf/obstacles.h"
 
@@ -21,7 +22,8 @@ struct way_back {
 	struct smb_conf defaults;
 	bool has_joined; /* the cluster is in a domain, and the old server is not in that one */
 	bool has_changed;
-	bool *is_closed; /* by the cluster's sections; [global] closes all */
+	bool *is_closed;		 /* by the cluster's sections; [global] closes all */
+	enum samba_origin *sync_origins; /* of "sync always", by the cluster's sections */
 	struct texts *lost;
 };
 
@@ -120,6 +122,11 @@ static void settings_print(const struct way_back *b, FILE *out, const struct smb
 			    (section > 0 ||
 			     (is_old_servers(b, at->name) == is_old && !is_default(b, at))))
 				fprintf(out, "\t%s = %s\n", at->name, at->value);
+	/* testparm omits the default, but a later take-over has to find the admin's choice */
+	if (!is_old && b->sync_origins[section] != SAMBA_NOT_SET &&
+	    !smb_conf_bool(conf, 0, SYNC_ALWAYS, false) &&
+	    !smb_conf_bool(conf, section, SYNC_ALWAYS, false))
+		fputs("\t" SYNC_ALWAYS " = no\n", out);
 }
 
 /* The caller frees the result */
@@ -240,15 +247,16 @@ static void losses_name(const struct way_back *b)
 
 char *undo_conf_make(struct setup *s, const struct samba_config *cluster, struct texts *lost)
 {
-	struct way_back b = { .s = s,
-			      .cluster = &cluster->conf,
-			      .index = samba_index_make(&cluster->conf),
-			      .has_joined =
-				  smb_conf_text(&cluster->conf, 0, "realm", "")[0] != '\0' &&
-				  !undo_conf_has_same(s, &cluster->conf, "realm"),
-			      .is_closed =
-				  allocated(calloc(cluster->conf.n_sections, sizeof(bool))),
-			      .lost = lost };
+	struct way_back b = {
+		.s = s,
+		.cluster = &cluster->conf,
+		.index = samba_index_make(&cluster->conf),
+		.has_joined = smb_conf_text(&cluster->conf, 0, "realm", "")[0] != '\0' &&
+			      !undo_conf_has_same(s, &cluster->conf, "realm"),
+		.is_closed = allocated(calloc(cluster->conf.n_sections, sizeof(bool))),
+		.sync_origins = samba_origins_find(&cluster->conf, cluster->log, SYNC_ALWAYS),
+		.lost = lost
+	};
 	struct samba_line line = { .rest = cluster->log };
 	struct samba_config defaults = { .log = NULL };
 	char *text = NULL;
@@ -265,6 +273,7 @@ char *undo_conf_make(struct setup *s, const struct samba_config *cluster, struct
 	}
 	samba_config_free(&defaults);
 	samba_index_free(&b.index);
+	free(b.sync_origins);
 	free(b.is_closed);
 	return text;
 }

@@ -53,7 +53,7 @@ def test_later_changes_stay(cluster):
     password_set(c, "dora")
     password_set(c, "bert", password="newer")
     c.sh(1, """set -e; smbpasswd -x anna; net conf setparm office 'invalid users' carl; net conf delshare gone
-        net conf addshare new /clusterfs/share3
+        net conf addshare new /clusterfs/share3; net conf setparm new 'sync always' no
         sharesec new --replace "$(pdbedit -Lv dora | sed -n 's/^User SID: *//p'):DENIED/0/FULL,S-1-1-0:ALLOWED/0/FULL"
         net conf addshare named /clusterfs/share3; net conf setparm named 'invalid users' 'FILES\\bert'""")
     wanted = outcomes(c)
@@ -67,6 +67,7 @@ def test_later_changes_stay(cluster):
         assert outcomes(c) == wanted and outcome(c, 1, "named", "bert%newer") == "BAD_NETWORK_NAME"
     conf = c.sh(1, "cat /etc/samba/smb.conf")
     assert "netbios name = OLD" in conf and "[printers]" in conf and "cotdb" not in conf and "clustering" not in conf
+    assert conf.count("sync always = no") == 1
     assert c.sh(1, "cat /etc/samba/smb.conf.before-undo") == CONF
     assert "anna" in c.sh(1, "pdbedit -L -b tdbsam:/var/lib/samba/own/passdb.tdb.before-undo")
     assert "cotdb" not in c.sh(1, "cibadmin --query --scope configuration")
