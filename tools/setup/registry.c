@@ -233,7 +233,7 @@ struct registry_change *registry_change_of(struct registry_changes *changes, con
 	key = change_key(section);
 	add_number(changes->places, key, changes->n);
 	free(key);
-	changes->of[changes->n] = (struct registry_change){ .section = section };
+	changes->of[changes->n] = (struct registry_change){ .section = text_copy(section) };
 	return &changes->of[changes->n++];
 }
 
@@ -250,6 +250,7 @@ void registry_changes_free(struct registry_changes *changes)
 	for (size_t i = 0; i < changes->n; i++) {
 		layout_pairs_free(&changes->of[i].pairs);
 		free(changes->of[i].effect);
+		free(changes->of[i].section);
 	}
 	free(changes->of);
 	json_object_put(changes->places);

@@ -11,7 +11,7 @@
 #include "setup.h"
 
 struct registry_change {
-	const char *section; /* borrowed */
+	char *section;
 	bool is_new;
 	struct layout_pairs pairs; /* to be set */
 	const char *deleted;	   /* one of the pairs that is deleted instead; may be NULL */

@@ -118,8 +118,17 @@ static void overlaps_follow(const struct search *q, char *const *places, json *c
 	free(mixed);
 }
 
-/* In a child, since it looks into filesystems. Prints two lists by section: "exports" has an export that the share
- * overlaps, and "mixed" the reason why a new share is mixed by default. */
+static void neighbours_find(const struct search *q, char *const *places, json *neighbours)
+{
+	for (size_t i = 1; i < q->conf->n_sections; i++)
+		for (size_t k = 1; q->choices[i].named == SHARE_SMB_ONLY && k < q->conf->n_sections;
+		     k++)
+			if (has_posix_locks(q, k) && places_overlap(places[i], places[k]))
+				cause_set(neighbours, i, text_copy(q->conf->sections[k].name));
+}
+
+/* In a child, since it looks into filesystems. Prints three lists by section: "exports" has an export that the share
+ * overlaps, "neighbours" such a share with POSIX locks, and "mixed" the reason why a new share is mixed by default. */
 static int users_print(const void *arg)
 {
 	const struct search *q = arg;
@@ -152,6 +161,7 @@ static int users_print(const void *arg)
 			cause_set(mixed, i, text_copy("it is on an NFS mount"));
 	}
 	overlaps_follow(q, places, mixed);
+	neighbours_find(q, places, add_list(found, "neighbours"));
 	nfs_places_free(&exports);
 	text_list_free(places, q->conf->n_sections);
 	mounts_free(&mounts);
@@ -242,6 +252,23 @@ static void named_add(struct setup *s, const struct smb_conf *conf, size_t secti
 		settings_add(conf, section, kind, true, changes);
 }
 
+/* neighbour may be nullptr */
+static void neighbour_name(struct setup *s, const char *share, const char *neighbour)
+{
+	struct texts names = {};
+	char *text;
+
+	if (neighbour == nullptr)
+		return;
+	texts_add(&names, "%s", neighbour);
+	text =
+	    text_format("it has POSIX locks, and overlaps [%1$s]; local programs must not use the "
+			"files of [%1$s], because they do not see its locks",
+			share);
+	registry_kept_add(s, &names, text);
+	free(text);
+}
+
 /* The caller frees the result */
 static struct choice *choices_find(struct setup *s, const struct smb_conf *conf,
 				   struct registry_changes *changes)
@@ -292,6 +319,7 @@ void kinds_compare(struct setup *s, const struct smb_conf *conf, struct registry
 	for (size_t i = 1; i < conf->n_sections && (!has_work || found != nullptr); i++) {
 		const char *cause = cause_of(found, "mixed", i);
 
+		neighbour_name(s, conf->sections[i].name, cause_of(found, "neighbours", i));
 		if (choices[i].named != SHARE_UNDECIDED)
 			named_add(s, conf, i, cause_of(found, "exports", i), changes);
 		else if (choices[i].is_fresh)

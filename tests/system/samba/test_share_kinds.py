@@ -15,6 +15,8 @@ import smb3
 from holder import DURABLE, PLAIN, Lost
 
 ADDRESS, EXPORTS = "10.77.0.201", "/clusterfs/.cotdb/exports.conf"
+# glibc then overwrites freed memory, so that a share's name cannot outlive its configuration by luck
+LATER = "MALLOC_PERTURB_=85 cotdb setup"
 QUESTION = "--yes does not decide this"
 NFS = f"""cibadmin --create --scope constraints --xml-text '<rsc_location id="l_nfs" rsc-pattern="p_nfs"
     resource-discovery="never"><rule id="r_nfs" score="-INFINITY"><expression id="e_nfs" attribute="#uname"
@@ -117,7 +119,7 @@ def test_shares_of_release_0_7(cluster):
 
     c.sh(1, found["no-write-through", "other"])
     assert writes_through(c, bystander)
-    done = answer(c, 1, "cotdb setup --yes")
+    done = answer(c, 1, LATER + " --yes")
     assert "disconnects no client" in str(done["plan"])
     assert all(text in str(done["kept"]) for text in (QUESTION, "[scratch]: sync always = no", "strict sync = no"))
     assert writes_through(c, user) and settings(c, "projects") == before | {"sync always = yes"}
@@ -125,7 +127,8 @@ def test_shares_of_release_0_7(cluster):
     c.sh(1, found["no-strict-sync", "scratch"])
 
     assert "cotdb setup --smb-only projects" in found["share-kind", "projects"]
-    done = answer(c, 1, "cotdb setup --smb-only projects --mixed scratch --yes")
+    done = answer(c, 1, LATER + " --smb-only projects --mixed scratch --yes")
+    assert "[inner]: it has POSIX locks, and overlaps [projects]" in str(done["kept"])
     assert "(connections now: 1)" in str(done["plan"])
     assert not kernel_has_lock(c, "/clusterfs/projects/plain"), "the old open has left no lock behind"
     expect_closed(c, user)
@@ -166,7 +169,7 @@ def test_exports_and_interruptions(cluster):
     c.sh(1, "mkdir /run/spy; printf '#!/bin/sh\\nkill -9 $PPID\\n' >/run/spy/smbcontrol; chmod +x /run/spy/*")
     assert c.run(1, "PATH=/run/spy:$PATH cotdb setup --mixed projects --yes", 300).returncode == 137
     assert "available = no" in settings(c, "projects")
-    assert "open [projects] again" in str(answer(c, 1, "cotdb setup --yes")["plan"])
+    assert "open [projects] again" in str(answer(c, 1, LATER + " --yes")["plan"])
     assert not is_mixed(c, "projects", "projects")
 
     # A share that the admin has closed stays so
