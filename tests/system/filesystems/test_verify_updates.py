@@ -32,7 +32,7 @@ def fix_of_defaults(cluster, kind):
     return c, report["findings"][0]["fix"]
 
 
-@tries("verify/lost-updates", "gluster volume set", "cotdb verify", "crm_resource --set-parameter")
+@tries("verify/lost-updates", "gluster volume set", "crm_resource --set-parameter")
 def test_glusterfs(cluster):
     c, fix = fix_of_defaults(cluster, "glusterfs")
     advice, *commands = fix.split("\n")
