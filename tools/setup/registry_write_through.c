@@ -83,7 +83,8 @@ void write_through_plan(struct setup *s, const struct registry_changes *changes)
 			    &s->plan,
 			    "write-through (" SYNC_ALWAYS
 			    "): acknowledged writes survive the loss of a node, but each waits "
-			    "for the disk, which makes small writes several times slower "
+			    "for the disk: copies take about 1.5 times as long, and single small "
+			    "writes 3 to 15 times "
 			    "(performance.md)%s",
 			    s->stage == SETUP_DONE ? "; this disconnects no client" : "");
 			return;
