@@ -78,7 +78,7 @@ def until(test, seconds, what, step=0.01):
 def load_conf():
     """What `up` was told: n, names and ids of the hosts, pacemaker, daemon (run it?), params, fs, boot_delay,
     ipv6, has_spare_network, crypto, samba, persistent_handles, local_opens, filesystem, has_fs_defaults, cgroup,
-    is_realtime, inst."""
+    is_realtime, has_device_ids, inst."""
     return json.loads(read(SANDBOX + "/conf.json"))
 
 

@@ -135,6 +135,7 @@ def up(args):
     persistent_handles = bool(option(args, "--persistent-handles", False))
     is_realtime = bool(option(args, "--realtime", False))
     local_opens = bool(option(args, "--local-opens", False))
+    has_device_ids = bool(option(args, "--device-ids", False))
     names, ids, disk_mb = option(args, "--names"), option(args, "--ids"), int(option(args, "--disk", "0"))
     preload = option(args, "--preload")
     has_names = not option(args, "--no-nodelist-names", False)
@@ -148,6 +149,8 @@ def up(args):
         die("--persistent-handles needs --samba")
     if local_opens and not with_samba:
         die("--local-opens needs --samba")
+    if has_device_ids and (kind or not with_samba):
+        die("--device-ids needs --samba, and does not work with --filesystem")
     if kind is not None and kind not in filesystem.KINDS:
         die(f"--filesystem {kind}: choose one of {', '.join(filesystem.KINDS)}")
     if has_fs_defaults and not kind:
@@ -170,7 +173,7 @@ def up(args):
     conf = dict(n=int(args[0]), **nodelist(int(args[0]), names, ids), has_names=has_names, pacemaker=pacemaker,
                 daemon=not bare, samba=with_samba, disk_mb=disk_mb, params=params, ipv6=ipv6, crypto=crypto,
                 has_spare_network=has_spare_network, persistent_handles=persistent_handles, boot_delay=delay, fs=fs,
-                is_usr_writable=is_usr_writable,
+                is_usr_writable=is_usr_writable, has_device_ids=has_device_ids,
                 local_opens=local_opens, filesystem=kind, has_fs_defaults=has_fs_defaults, is_realtime=is_realtime,
                 cgroup=f"{cgroup_parent()}/cotdb-sandbox-{os.getpid()}", inst=None)
     save_conf(conf)

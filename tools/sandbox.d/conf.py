@@ -133,7 +133,8 @@ def write_nodes(conf, token, preload):
             shutil.copy(preload, d + "var/lib/sandbox-preload.so")
             write(d + "etc/ld.so.preload", "/var/lib/sandbox-preload.so\n")
         if conf["samba"]:
-            smbd.write_node(d, conf["persistent_handles"], conf["local_opens"], real, conf["pacemaker"])
+            smbd.write_node(d, conf["persistent_handles"], conf["local_opens"], real, conf["pacemaker"],
+                            conf["has_device_ids"])
         if real:
             real.write(k, f"install -d -o {smbd.UID} -g {smbd.UID} {' '.join(smbd.SHARES)}")
         write(d + "var/lib/pacemaker/cib/cib.xml", cib, 0o600)

@@ -14,6 +14,7 @@
       --persistent-handles    with --samba: the share is continuously available. This needs Samba
                               4.25, as in `tests/in-release trixie-backports`
       --realtime              corosync, and so cotdb, has real-time priority as on a real node
+      --device-ids            with --samba: no module fileid, and so one record of a share's root for all nodes
       --local-opens           with --samba: each node keeps smbXsrv_open_global.tdb to itself
       --param NAME=VALUE      option of the daemon (several times)
       --fs DIR                the directory that stands for the cluster filesystem

@@ -4,7 +4,7 @@ filesystem, one user. As a clone under Pacemaker (with a Filesystem below and ad
 started directly.
 
 All nodes share one kernel, so file locks, oplocks, share modes and inotify would work between them
-with no daemon at all. The shares have the locking and write-through that `cotdb setup` gives them, which use none of
+with no daemon at all. The shares have the settings that `cotdb setup` gives them, which use none of
 the kernel's locks, and smb.conf turns inotify off. So what works, works by the daemon."""
 from __future__ import annotations      # Debian 11 has Python 3.9
 
@@ -27,8 +27,7 @@ CREDENTIALS = f"{USER}%{PASSWORD}"
 ADDRESSES = ["10.77.0.201", "10.77.0.202"]      # what clients use: they move between the nodes
 
 NO_MULTICHANNEL = "server multi channel support = no\n"
-GLOBAL_CONF = """[global]
-clustering = yes
+GLOBAL_CONF = """clustering = yes
 ctdbd socket = /run/ctdb/ctdbd.socket
 netbios name = CLUSTER
 workgroup = SANDBOX
@@ -48,8 +47,12 @@ client min protocol = NT1
 WRITE_THROUGH = "sync always = yes\n"
 SHARE_CONF = "posix locking = no\n" + WRITE_THROUGH
 NO_KERNEL_CONF = "kernel change notify = no\n"
-SMB_CONF = GLOBAL_CONF + SHARE_CONF + NO_KERNEL_CONF + "".join(
-    f"\n[{share}]\npath = /clusterfs/{share}\nread only = no\n" for share in SHARES)
+FILE_IDS = "vfs objects = fileid\nfileid:algorithm = fsname\n"
+LOCAL_ROOT = "fileid:nolock_paths = .\n"
+SMB_CONF = "[global]\n" + FILE_IDS + GLOBAL_CONF + SHARE_CONF + NO_KERNEL_CONF + "".join(
+    f"\n[{share}]\npath = /clusterfs/{share}\nread only = no\n{LOCAL_ROOT}" for share in SHARES)
+# For `up --device-ids`
+DEVICE_IDS_CONF = SMB_CONF.replace(FILE_IDS, "").replace(LOCAL_ROOT, "")
 
 # Behind it, for `up --persistent-handles`
 PERSISTENT_CONF = f"""
@@ -95,21 +98,20 @@ def write_client(folder):
     return path
 
 
-def conf_on(real: filesystem.Filesystem, persistent_handles: bool) -> str:
+def conf_on(real: filesystem.Filesystem) -> str:
     """smb.conf with the manual's file ids and shares."""
     general = manual.block("[share]", "doc/by-hand.md").partition("\n\n")[0]
     file_ids = [line.strip() + "\n" for line in general.splitlines()
                 if "fileid" in line or ("getwd" in line and not has_persistent_handles())]     # 4.25 has dropped it
     shares = "".join("\n" + real.share(share) for share in SHARES)
-    if persistent_handles:      # doc/configure.md does not recommend both
-        shares = shares.replace("fileid:nolock_paths = .", "")
-    text = GLOBAL_CONF + SHARE_CONF + "".join(file_ids) + shares
+    text = "[global]\n" + GLOBAL_CONF + SHARE_CONF + "".join(file_ids) + shares
     has_replicas = isinstance(real, filesystem.GlusterFS) and not real.uses_module and real.conf["n"] > 1
     return text.replace(WRITE_THROUGH, "") if has_replicas else text
 
 
 def write_node(folder: str, persistent_handles: bool = False, local_opens: bool = False,
-               real: filesystem.Filesystem | None = None, has_pacemaker: bool = True) -> None:
+               real: filesystem.Filesystem | None = None, has_pacemaker: bool = True,
+               has_device_ids: bool = False) -> None:
     """Files of one node before its first boot; folder: what is laid over its /."""
     own = ["/etc/samba", *(paths()[name] for name in ("STATEDIR", "CACHEDIR", "LOCKDIR", "PRIVATE_DIR"))]
     for directory in own:
@@ -117,7 +119,9 @@ def write_node(folder: str, persistent_handles: bool = False, local_opens: bool 
             os.makedirs(folder + directory, exist_ok=True)
             os.setxattr(folder + directory, "trusted.overlay.opaque", b"y")
     os.makedirs(folder + "var/log/samba")
-    text = conf_on(real, persistent_handles) if real else SMB_CONF
+    text = conf_on(real) if real else DEVICE_IDS_CONF if has_device_ids else SMB_CONF
+    if persistent_handles:      # setup does not give a share both
+        text = text.replace(LOCAL_ROOT, "")
     if not has_pacemaker:       # no address moves, and smbtorture has tests that need multichannel
         text = text.replace(NO_MULTICHANNEL, NO_MULTICHANNEL.replace("= no", "= yes"))
     write(folder + "etc/samba/smb.conf", text + PERSISTENT_CONF * persistent_handles + LOCAL_OPENS_CONF * local_opens)

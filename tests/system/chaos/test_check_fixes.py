@@ -214,7 +214,7 @@ def _(r):
 
 def configure(r, text, *nodes):
     for k in nodes or r.everybody():
-        r.c.sh(k, f"cat >{SMB_CONF} <<'END'\n{smbd.SMB_CONF}{text}\nEND")
+        r.c.sh(k, f"cat >{SMB_CONF} <<'END'\n{smbd.DEVICE_IDS_CONF}{text}\nEND")
 
 
 def restart_smbd(r):
@@ -465,7 +465,7 @@ def _(r):
 @pytest.mark.seconds(2400)
 @pytest.mark.parametrize("group", ["resources", "settings"])
 def test_fixes(cluster, group):
-    c = cluster(2, "--samba", "--token", "3000", "--timeout", "150")
+    c = cluster(2, "--samba", "--device-ids", "--token", "3000", "--timeout", "150")
     c.sh(1, NO_RETRY)
     for cases in CASES, OF_HEALTH:
         cases.run(group, Checker(c))

@@ -588,7 +588,8 @@ def test_fix_of_setup(cluster):
 @pytest.mark.seconds(1200)
 @pytest.mark.parametrize("group", NODES)
 def test_fixes(cluster, group):
-    c = cluster(NODES[group], "--samba", "--token", "3000", "--timeout", "150", "--disk", "300", "--spare-network",
-                "--param", "ctdb_moves=true", *(word for param in PATIENT.split() for word in ("--param", param)))
+    c = cluster(NODES[group], "--samba", "--device-ids", "--token", "3000", "--timeout", "150", "--disk", "300",
+                "--spare-network", "--param", "ctdb_moves=true",
+                *(word for param in PATIENT.split() for word in ("--param", param)))
     c.sh(1, NO_RETRY)
     CASES.run(group, Reader(c))

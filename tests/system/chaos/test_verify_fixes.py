@@ -198,7 +198,7 @@ def _(r):
 @pytest.mark.long
 @pytest.mark.seconds(900)
 def test_shares(cluster):
-    c = cluster(2, "--samba", "--token", "3000", "--timeout", "150")
+    c = cluster(2, "--samba", "--device-ids", "--token", "3000", "--timeout", "150")
     account_write(c)
     CASES.run("shares", Verifier(c))
 

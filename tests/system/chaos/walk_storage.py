@@ -23,8 +23,6 @@ import disk, smbd       # of the sandbox, which harness.py knows the way to
 
 MOUNT, VOLUME, SMB_CONF = "/shares", "/run/volume", "/etc/samba/smb.conf"
 PATH = f"path = {MOUNT}/{smbd.SHARE}\n"
-# Each node's mount has its own device number
-FILE_IDS = "vfs objects = fileid\nfileid:algorithm = fsname\n"
 RELOAD = "! pidof smbd || timeout 5 smbcontrol smbd reload-config"
 DISCONNECT = "! pidof smbd || timeout 5 smbcontrol smbd kill-client-ip 10.77.0.254"
 BOOT_S = 0.5            # so often it looks for nodes that have booted
@@ -87,7 +85,7 @@ class StorageAdmin(ReplicaAdmin):
         self.mounted: dict[int, int] = {}                   # node: the boot in which that was last done
         self.mounting = threading.RLock()
         self.unfiltered_conf = self.run(1, "cat " + SMB_CONF).replace("path = /clusterfs/", f"path = {MOUNT}/") \
-            .replace("[global]\n", "[global]\nlogging = file\n" + FILE_IDS, 1) + MINOR_CONF
+            .replace("[global]\n", "[global]\nlogging = file\n", 1) + MINOR_CONF
         self.smb_conf = with_mount_lists(self.unfiltered_conf)
         for k in self.everybody():
             self.mount_at_boot(k)
@@ -268,5 +266,5 @@ class StorageAdmin(ReplicaAdmin):
         return self.edit_conf(s.node, PATH + "read only = no\n", f"{PATH}read only = no\n{line}\n")
 
     def do_conf_file_ids(self, s: Fault) -> Undo:
-        other = "vfs objects =\n" if s.dice < 0.5 else FILE_IDS.replace("fsname", "fsid")
-        return self.edit_conf(s.node, FILE_IDS, other, "locks")
+        other = "vfs objects =\n" if s.dice < 0.5 else smbd.FILE_IDS.replace("fsname", "fsid")
+        return self.edit_conf(s.node, smbd.FILE_IDS, other, "locks")

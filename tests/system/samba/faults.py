@@ -21,7 +21,7 @@ import smb3
 from holder import DURABLE, PERSISTENT, Holder, Lost
 
 SHARE, STREAMS = "share2", "streams"    # smbd.SHARE is continuously available, if Samba can do that
-CONF = f"[{STREAMS}]\npath = /clusterfs/share3\nread only = no\nvfs objects = streams_xattr"
+CONF = f"[{STREAMS}]\npath = /clusterfs/share3\nread only = no\nvfs objects = streams_xattr fileid"
 ANSWER_S = 30 * PATIENCE
 ASLEEP_S = 5        # a process that watches another one asks twice a second whether that exists
 EXCLUSIVE_WAITING, NAME_NOT_FOUND = 0x2, 0xC0000034

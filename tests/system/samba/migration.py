@@ -43,7 +43,8 @@ class Old(Ctdbd):
             etc = f"{base.SANDBOX}/nodes/node{k}/root/etc/ctdb"
             os.makedirs(etc, exist_ok=True)
             base.write(etc + "/ctdb.tunables", self.TUNABLES)
-            base.write(os.path.dirname(etc) + "/samba/smb.conf", smbd.SMB_CONF + "\n[global]\nregistry shares = yes\n")
+            base.write(os.path.dirname(etc) + "/samba/smb.conf",
+                       smbd.DEVICE_IDS_CONF + "\n[global]\nregistry shares = yes\n")
         if base.load_conf()["pacemaker"]:
             daemon.configure(smbd.crm_filesystem(), self.node(1))
             self.wait("the cluster filesystem is mounted", lambda: all(

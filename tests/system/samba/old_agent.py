@@ -60,7 +60,7 @@ class OldAgent(Samba):
     def etc(self, k):
         return f"{base.SANDBOX}/nodes/node{k}/root/etc"
 
-    def configure(self, resources, smb_conf=smbd.SMB_CONF, files=None):
+    def configure(self, resources, smb_conf=smbd.DEVICE_IDS_CONF, files=None):
         for k in 1, 2:
             for name in "functions", "notify.sh", "ctdb.conf", "script.options":
                 shutil.copy("/etc/ctdb/" + name, self.etc(k) + "/ctdb")

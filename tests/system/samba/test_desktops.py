@@ -55,7 +55,7 @@ def count_clients(c, name, opens, conf):
 
 @pytest.mark.alone
 def test_traffic(cluster, tmp_path):
-    c = cluster(len(ADDRESSES), "--no-pacemaker", "--samba", "--realtime", "--token", "3000")
+    c = cluster(len(ADDRESSES), "--no-pacemaker", "--samba", "--device-ids", "--realtime", "--token", "3000")
     conf = smbd.write_client(str(tmp_path))
     wrong = []
     for name, (opens, most) in BOUNDS.items():

@@ -80,7 +80,7 @@ def test_users_who_begin_at_the_root(cluster, nodes):
     from explorer import SHARES, USERS, Explorers
     from smb import Samba
 
-    cluster(nodes, "--samba", "--token", "3000")
+    cluster(nodes, "--samba", "--device-ids", "--token", "3000")
     c = Samba(nodes)
     users, everybody = Explorers(c), dict.fromkeys(SHARES, USERS)
     c.sandbox("fencing", "fails")

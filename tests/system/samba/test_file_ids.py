@@ -31,7 +31,7 @@ CASES = [
 
 
 def begin(cluster, n):
-    cluster(n, "--samba", "--token", "3000")
+    cluster(n, "--samba", "--device-ids", "--token", "3000")
     c = Samba(n)
     c.sh(1, f"install -d -o {smbd.USER} {TOP} {TOP}/smbuser && install -o {smbd.USER} /dev/null {TOP}/smbuser/file")
     return c
@@ -40,7 +40,7 @@ def begin(cluster, n):
 def configure(c, text):
     outer = f"[outer]\npath = {TOP}\nread only = no\n{FILEID}"
     for k in range(1, c.n + 1):
-        c.sh(k, f"cat >/etc/samba/smb.conf <<'END'\n{smbd.SMB_CONF}{outer}{text}\nread only = no\nEND\n"
+        c.sh(k, f"cat >/etc/samba/smb.conf <<'END'\n{smbd.DEVICE_IDS_CONF}{outer}{text}\nread only = no\nEND\n"
                 "smbcontrol smbd reload-config; smbcontrol smbd ping; true")
 
 

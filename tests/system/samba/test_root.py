@@ -23,7 +23,7 @@ NOT_FOUND, NOT_GRANTED = 0xC0000034, 0xC0000055
 def c(cluster):
     from explorer import NOLOCK, add_shares
     from smb import Samba
-    cluster(2, "--samba", "--no-pacemaker", "--token", "3000")
+    cluster(2, "--samba", "--device-ids", "--no-pacemaker", "--token", "3000")
     c = Samba(2)
     add_shares(c, {"plain": "", "nolock": NOLOCK, "outer": "", "outer/plain": "", "outer/nolock": NOLOCK})
     return c

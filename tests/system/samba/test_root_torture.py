@@ -15,7 +15,7 @@ def test_torture():
     from smb2 import OK, Connection
     import torture
     should = {test for n, test in torture.read_passes() if n == 2 and torture.is_in(test, SUITES)}
-    with Samba(2, "--no-pacemaker", "--token", "3000") as c:
+    with Samba(2, "--device-ids", "--no-pacemaker", "--token", "3000") as c:
         # Not in [global]: a share takes its `vfs objects` from there only if they come before it
         configure(c, "".join(f"[{share}]\nvfs objects = fileid\n{NOLOCK}" for share in smbd.SHARES))
         one, two = Connection(c, 1), Connection(c, 2)

@@ -59,7 +59,7 @@ def configure(c, k, text):
 def begin():
     """begin(3): so many nodes, on which [docs] works"""
     def cluster(n, *options, settings=ONLY_DOCS_COUNTS):
-        c = stack.enter_context(Samba(n, "--token", "3000", *options))
+        c = stack.enter_context(Samba(n, "--device-ids", "--token", "3000", *options))
         c.sh(1, "install -d -o smbuser /clusterfs/data/docs && touch /clusterfs/data/docs/marker")
         for k in range(1, n + 1):
             c.sh(k, MOUNT)

@@ -83,7 +83,8 @@ def test_new_shares(cluster):
     assert "each waits for the disk" in str(done["plan"])
     by_hand = {line.strip() for line in manual.block("[share]", "doc/by-hand.md").partition("[share]")[2].splitlines()}
     ours = {line for line in settings(c, "projects") if " = " in line and not line.startswith("path")}
-    assert ours - set(smbd.SHARE_CONF.splitlines()) == {"read only = no", "fileid:nolock_paths = ."}
+    assert ours - set(smbd.SHARE_CONF.splitlines()) == {"read only = no", smbd.LOCAL_ROOT.strip()}
+    assert set(smbd.FILE_IDS.splitlines()) <= settings(c, "global")
     assert set(smbd.SHARE_CONF.splitlines()) <= ours <= by_hand
     assert [is_mixed(c, *share) for share in (("projects",) * 2, ("scans",) * 2, ("inbox", "scans/in"))] == \
         [False, True, True]

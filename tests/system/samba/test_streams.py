@@ -63,7 +63,7 @@ def test_streams(cluster):
     from explorer import configure
     from link import kept_off
     from smb import Samba
-    cluster(2, "--samba", "--token", "3000")
+    cluster(2, "--samba", "--device-ids", "--token", "3000")
     c = Samba(2)
     c.sh(1, "install -d -o smbuser " + " ".join(f"{STORE}/{share}" for share in MODULES))
     for k in 1, 2:

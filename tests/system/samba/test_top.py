@@ -121,7 +121,7 @@ def check_hung_node(c):
 
 
 def test_top(cluster):
-    c = cluster(3, "--no-pacemaker", "--samba", "--token", "3000")
+    c = cluster(3, "--no-pacemaker", "--samba", "--device-ids", "--token", "3000")
     with hot_clients(6, 3):
         check_report(c)
         check_without_samba(c)

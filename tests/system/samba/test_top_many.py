@@ -8,7 +8,7 @@ from top_terminal import HOT, Terminal, hot_clients
 @pytest.mark.long
 @pytest.mark.alone
 def test_the_hot_file_is_first(cluster):
-    c = cluster(3, "--no-pacemaker", "--samba", "--token", "3000")
+    c = cluster(3, "--no-pacemaker", "--samba", "--device-ids", "--token", "3000")
     print(c.sh(1, "smbd -V"))
     with hot_clients(150, 6):
         terminal = Terminal(c, 2)

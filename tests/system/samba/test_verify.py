@@ -9,7 +9,7 @@ SETTINGS = "server signing = mandatory\nvfs objects = fileid\nfileid:algorithm =
 
 
 def test_verify(cluster):
-    c = cluster(2, "--no-pacemaker", "--samba", "--token", "3000")
+    c = cluster(2, "--no-pacemaker", "--samba", "--device-ids", "--token", "3000")
     account_write(c)
     c.sh(1, "echo mine >/clusterfs/share/other")
     configure(c, (1, 2), settings=SETTINGS + "fsname")

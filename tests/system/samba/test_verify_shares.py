@@ -163,7 +163,7 @@ def check_fewer_nodes(c):
 
 
 def test_shares(cluster):
-    c = cluster(3, "--no-pacemaker", "--samba", "--token", "3000")
+    c = cluster(3, "--no-pacemaker", "--samba", "--device-ids", "--token", "3000")
     account_write(c)
     for check in check_kinds, check_differences, check_logins, check_many, check_lost_lock, check_fewer_nodes:
         check(c)

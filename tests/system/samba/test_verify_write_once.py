@@ -12,7 +12,7 @@ ONLY_LISTED = {**dict.fromkeys(TESTS, "not-tested"), "list": "passed"}
 
 @pytest.fixture
 def c(cluster):
-    c = cluster(2, "--no-pacemaker", "--samba")
+    c = cluster(2, "--no-pacemaker", "--samba", "--device-ids")
     account_write(c)
     return c
 

@@ -2,7 +2,7 @@
 """verifying.py: what the tests of `cotdb verify` share"""
 import json
 
-import harness  # noqa: F401 (it makes the sandbox's modules importable)
+from harness import base    # it also makes the sandbox's modules importable
 import smbd
 
 LOGIN = "-A /run/account"
@@ -48,6 +48,7 @@ def files(c):
 
 def configure(c, nodes, shares="", settings=""):
     """The sandbox's smb.conf, with more in [global]. smbd answers the ping after it has read the file."""
+    text = smbd.DEVICE_IDS_CONF if base.load_conf()["has_device_ids"] else smbd.SMB_CONF
     for k in nodes:
-        c.sh(k, f"cat >/etc/samba/smb.conf <<'E'\n[global]\n{settings}\n{smbd.SMB_CONF}{shares}\nE\n"
+        c.sh(k, f"cat >/etc/samba/smb.conf <<'E'\n[global]\n{settings}\n{text}{shares}\nE\n"
                 "smbcontrol smbd reload-config; smbcontrol smbd ping")
