@@ -13,7 +13,7 @@
  *
  * A store that would change nothing is skipped. For the others, tdb_update_sam() (source3/passdb/pdb_tdb.c) helps:
  * under the transaction lock it decodes the current record, and then encodes the caller's account. This file takes a
- * copy at the first step. At the second, it repeats the update on that copy, and has the copy encoded instead. Other
+ * copy at the first step, and repeats the update on it. At the second, it has that copy encoded instead. Other
  * backends do neither, and ldapsam writes only the attributes that have changed.
  *
  * Every other store is passed on, and so is one that differs in more than the tally from the account as it was read.

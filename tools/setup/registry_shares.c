@@ -192,9 +192,10 @@ static void missing_add(struct setup *s, const struct smb_conf *now, const char 
 		free(text);
 		layout_pairs_free(&pairs);
 	}
-	if (smb_conf_parse(texts_join(&all, "\n"), &then) != 0 ||
-	    (roots = share_roots_new(&then, &s->mounts)) == NULL)
+	if (smb_conf_parse(texts_join(&all, "\n"), &then) != 0)
 		abort();
+	closing_disregard(&then);
+	roots = allocated(share_roots_new(&then, &s->mounts));
 	local_roots_check(s, now, roots);
 	acls_check(s, &then, missing, n);
 	for (size_t i = 0; i < n; i++) {
@@ -223,6 +224,7 @@ void shares_compare(struct setup *s, struct registry_changes *changes)
 
 	if (smb_conf_parse(text_copy(text), &now) != 0)
 		abort();
+	closing_disregard(&now);
 	index = samba_index_make(&now);
 	mount_lists_compare(s, changes);
 	for (const struct setup_share *share = s->share; share < s->share + s->n_shares; share++) {

@@ -44,6 +44,8 @@
 #define SETUP_OLD_LOCK ".cotdb.lock"
 /* The copy of a username map, below the mount point */
 #define SETUP_MAP RECLOCK_DIRECTORY "/username.map"
+/* In a share that setup has made unavailable for a change */
+#define CLOSED_SETTING "cotdb:closed by setup"
 
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
 
@@ -388,6 +390,9 @@ char *registry_veto_add(const char *list, const char *name);
 /* registry_mounts.c */
 /* When the registry is complete: records that no list of release 0.5 is left, if that is so */
 int mount_lists_end(struct setup *s);
+
+/* share_close.c: makes conf show the shares that setup has closed as they will be when they are open again */
+void closing_disregard(struct smb_conf *conf);
 
 /* registry_kinds.c */
 /* Whether an option that names the section's kind decides that setting */

@@ -7,7 +7,7 @@
  * registry again at many occasions, even between two connections that it closes (conn_force_tdis_done()), and clients
  * connect again at once. So a share is unavailable, and has no client, when its settings change.
  *
- * MARK says that setup has made the share unavailable. After an interruption, any later run opens it again.
+ * CLOSED_SETTING says that setup has made the share unavailable. After an interruption, any later run opens it again.
  */
 #include "config.h"
 #include "registry.h"
@@ -16,7 +16,6 @@
 #include "daemon/samba/share.h"
 
 #define AVAILABLE "available"
-#define MARK	  "cotdb:closed by setup"
 
 /* Adds the share of each connection to one of these shares, on all nodes (source3/utils/status_json.c). False: they are
  * not known. */
@@ -37,13 +36,26 @@ static bool connections_find(const struct texts *shares, struct texts *connected
 	return is_known;
 }
 
+void closing_disregard(struct smb_conf *conf)
+{
+	for (size_t i = 1; i < conf->n_sections; i++) {
+		struct smb_setting *own =
+		    conf->settings + (conf->sections[i].settings - conf->settings);
+
+		for (size_t k = 0; k < conf->sections[i].n; k++)
+			if (smb_name_equal(own[k].name, AVAILABLE) &&
+			    share_turns_on(conf, i, CLOSED_SETTING))
+				own[k].value = "Yes";
+	}
+}
+
 struct closing closing_find(const struct setup *s, const struct registry_changes *changes)
 {
 	const struct smb_conf *conf = &s->registry.effective, *own = &s->registry.own;
 	struct closing c = {};
 
 	for (size_t i = 1; i < own->n_sections; i++)
-		if (share_turns_on(own, i, MARK))
+		if (share_turns_on(own, i, CLOSED_SETTING))
 			texts_add(&c.marked, "%s", own->sections[i].name);
 	for (size_t i = 0; i < changes->n && !s->may_change_ids && !s->restarts_smbd; i++) {
 		const char *share = changes->of[i].section;
@@ -51,7 +63,8 @@ struct closing closing_find(const struct setup *s, const struct registry_changes
 		if (!changes->of[i].closes_share)
 			continue;
 		texts_add(&c.shares, "%s", share);
-		if (smb_conf_bool(conf, samba_section_find(conf, share), AVAILABLE, true))
+		if (smb_conf_bool(conf, samba_section_find(conf, share), AVAILABLE, true) &&
+		    !texts_have_name(&c.marked, share))
 			texts_add(&c.marked, "%s", share);
 	}
 	return c;
@@ -85,7 +98,9 @@ void closing_plan(struct setup *s, const struct closing *c)
 	free(names);
 }
 
-static int availability_set(struct setup *s, const struct texts *shares, bool is_available)
+/* Writes that setting in all these shares; value nullptr: deletes it */
+static int shares_set(struct setup *s, const struct texts *shares, const char *name,
+		      const char *value)
 {
 	struct registry_changes changes = {};
 	int code = 0;
@@ -93,9 +108,8 @@ static int availability_set(struct setup *s, const struct texts *shares, bool is
 	for (size_t i = 0; i < shares->n; i++) {
 		struct registry_change *change = registry_change_of(&changes, shares->text[i]);
 
-		layout_set(&change->pairs, AVAILABLE, is_available ? "yes" : "no");
-		layout_set(&change->pairs, MARK, "yes");
-		change->deleted = is_available ? MARK : nullptr;
+		layout_set(&change->pairs, name, value != nullptr ? value : "yes");
+		change->deleted = value == nullptr ? name : nullptr;
 	}
 	if (changes.n > 0)
 		code = registry_changes_write(s, &changes);
@@ -132,7 +146,8 @@ int closing_begin(struct setup *s, struct closing *c)
 
 	if (c->shares.n == 0)
 		return 0;
-	if ((code = availability_set(s, &c->marked, false)) != 0 ||
+	if ((code = shares_set(s, &c->marked, CLOSED_SETTING, "yes")) != 0 ||
+	    (code = shares_set(s, &c->marked, AVAILABLE, "no")) != 0 ||
 	    (code = command_change(s, WORDS("smbcontrol", "all", "reload-config"), nullptr)) != 0)
 		return code;
 	return wait_for(&w, all_have_left, &c->shares);
@@ -140,6 +155,9 @@ int closing_begin(struct setup *s, struct closing *c)
 
 int closing_end(struct setup *s, const struct closing *c)
 {
+	const bool is_default = smb_conf_bool(&s->registry.effective, 0, AVAILABLE, true);
+	const int code = shares_set(s, &c->marked, AVAILABLE, is_default ? nullptr : "yes");
+
 	s->changes_shares |= c->marked.n > 0;
-	return availability_set(s, &c->marked, true);
+	return code != 0 ? code : shares_set(s, &c->marked, CLOSED_SETTING, nullptr);
 }

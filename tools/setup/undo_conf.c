@@ -55,7 +55,7 @@ static bool is_dropped(const char *name)
 	return smb_list_has_exactly(
 	    "include copy clustering \"config backend\" \"registry shares\" " SMB_SID_SETTING
 	    " \"" SMB_COPIED_SETTING "\" \"" NONLOCAL_SETTING "\" \"" PER_USER_SETTING
-	    "\" \"" DOMAIN_DNS_SETTING "\"",
+	    "\" \"" DOMAIN_DNS_SETTING "\" \"" CLOSED_SETTING "\"",
 	    name);
 }
 

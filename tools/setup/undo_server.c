@@ -326,6 +326,7 @@ static void copy_read(struct setup *s, const char *directory, struct copy *c)
 		s->undo.is_same_member =
 		    undo_conf_has_same(s, &c->replicas.cluster.conf, "realm") &&
 		    undo_conf_has_same(s, &c->replicas.cluster.conf, "netbios name");
+		closing_disregard(&c->replicas.cluster.conf);
 		c->conf = undo_conf_make(s, &c->replicas.cluster, &c->lost);
 	} else {
 		setup_refuse(s, "%s cannot read the cluster's users and shares: %s" UNDO_BY_HAND,

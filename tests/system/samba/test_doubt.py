@@ -29,7 +29,7 @@ def test_only_its_files_wait(cluster):
     from smb2 import OK, SHARING_VIOLATION, Connection
     from smb import Samba
 
-    cluster(3, "--samba", "--token", "3000")
+    cluster(3, "--samba", "--device-ids", "--token", "3000")
     c = Samba(3)
     one, two = (Connection(c, k) for k in SURVIVORS)
     assert [one.open(f"mine{n}", 0) for n in range(TIMES)] == [OK] * TIMES
@@ -57,7 +57,7 @@ def test_locks_released_before_the_loss_is_noticed(cluster):
     from smb2 import OK, Connection, smb3, sockets_outside
     from smb import Samba
 
-    cluster(3, "--samba", "--token", "3000")
+    cluster(3, "--samba", "--device-ids", "--token", "3000")
     c = Samba(3)
     sockets = sockets_outside(c)
     clients, rival = [Connection(c, 1, sockets=sockets) for _ in range(TIMES)], Connection(c, 2)

@@ -201,7 +201,7 @@ def test_nothing_restarts_or_moves():
         expect_throughout(9, is_calm)       # several monitors, and the next probe of cotdb-watch
         assert c.smbclient(smbd.ADDRESSES[0], "ls").returncode == 0
 
-    with Samba(2, "--device-ids", "--token", "3000") as c:
+    with Samba(2, "--token", "3000") as c:
         c.set_monitor("p_smbd", "interval", "2s", wait=True)
         (victim,), before = where(c, smbd.ADDRESSES[0]), state()
         for lines, said, word in WORST:

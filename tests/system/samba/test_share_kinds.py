@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """With the settings that `cotdb setup` gives a share, its clients keep their locks and their writes (doc/shares.md)."""
+import concurrent.futures
 import re
 import shlex
+import threading
 
 import pytest
 
@@ -70,6 +72,20 @@ def expect_closed(c, holder):
     with pytest.raises(Lost):
         holder.write(0, b"x")
     assert "smbd-crashed" not in c.sh(2, "cotdb events")
+
+
+def lock_until(is_over, name):
+    """Holds a lock whenever it can, over one connection, which a panic of smbd would end. Returns how often the share
+    was closed under it."""
+    holder, closings = client("projects", PLAIN, name=name), 0
+    smb, handle = holder.smb, holder.handle
+    while not is_over.wait(0.02):
+        if smb.write(handle, 0, b"x") != smb3.SUCCESS and smb.tree_connect("projects") == smb3.SUCCESS:
+            closings += 1
+            handle = smb.open(name, smb3.SHARE_NONE)[1]
+            smb.lock(handle, 0)
+    holder.disconnect()
+    return closings
 
 
 def findings(c):
@@ -167,11 +183,24 @@ def test_exports_and_interruptions(cluster):
     refuses(c, "cotdb setup --mixed typo", "--mixed typo: there is no such file share")
 
     # A run that ends while the share is closed
+    before = settings(c, "projects")
+    c.sh(1, "net conf delparm projects 'sync always'")
     c.sh(1, "mkdir /run/spy; printf '#!/bin/sh\\nkill -9 $PPID\\n' >/run/spy/smbcontrol; chmod +x /run/spy/*")
     assert c.run(1, "PATH=/run/spy:$PATH cotdb setup --mixed projects --yes", 300).returncode == 137
     assert "available = no" in settings(c, "projects")
     assert "open [projects] again" in str(answer(c, 1, LATER + " --yes")["plan"])
-    assert not is_mixed(c, "projects", "projects")
+    assert not is_mixed(c, "projects", "projects") and settings(c, "projects") == before
+
+    # Clients that connect again at once, and lock a file, never meet the change
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        is_over = threading.Event()
+        workers = [pool.submit(lock_until, is_over, name) for name in ("one", "two")]
+        try:
+            for option in "--mixed", "--smb-only", "--mixed", "--smb-only":
+                answer(c, 1, f"cotdb setup {option} projects --yes")
+        finally:
+            is_over.set()
+        assert all(worker.result() > 0 for worker in workers)
 
     # A share that the admin has closed stays so
     c.sh(1, "net conf setparm projects available no")
