@@ -36,7 +36,7 @@ def check_without_locks(c, holder, writer):
 
     assert holder.open("log") == writer.open("log") == OK
     c.wait("most writes do not fetch the record", lambda: count_calls() < 50, 20)
-    # The id of the share's root ends with a number for the node. Its empty record waits for a scan of the whole file.
+    # The id of the share's root ends with a number for the node. Only that node uses it, so it stays cached.
     program = f"print(sum(len(key) == {FILE_ID_BYTES} and not any(key[-8:]) for key in db.keys()))"
     counts = {k: with_file(c, k, program) for k in (1, 2)}
     c.wait("it is deleted", lambda: all(int(c.sh(k, count)) == 0 for k, count in counts.items()), 30, 1)
