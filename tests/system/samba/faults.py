@@ -14,7 +14,7 @@ from answers import Answers, begin
 from harness import PATIENCE, cotdb_status
 from overtaking import overtake
 from smb import smbd
-from smb2 import OK, Connection, socket_outside
+from smb2 import DELETE, OK, Connection, socket_outside
 import keeping
 import node_events
 import smb3
@@ -25,6 +25,7 @@ CONF = f"[{STREAMS}]\npath = /clusterfs/share3\nread only = no\nvfs objects = st
 ANSWER_S = 30 * PATIENCE
 ASLEEP_S = 5        # a process that watches another one asks twice a second whether that exists
 EXCLUSIVE_WAITING, NAME_NOT_FOUND = 0x2, 0xC0000034
+DELETE_ON_CLOSE, DELETE_PENDING = 0x1000, 0xC0000056
 READ, READ_AND_HANDLE, MSG_DBWRAP_MODIFIED = 1, 3, 4003
 OPEN_TDB = "import sys, tdb; db = tdb.Tdb(sys.argv[1], 0, 0x1CC1)"      # with the flags of a volatile database
 # Of a record of locking.tdb (lib/samba_record.c): its owner, the number of its waiters, and the first of them
@@ -328,10 +329,33 @@ def smbstatus_blocks_client(c: Answers) -> bool:
     return is_held_up
 
 
+def save_meets_last_close(c: Answers) -> bool:
+    def connect() -> smb3.Connection:
+        smb = smb3.Connection(c.address(1), socket_outside(c))
+        assert smb.log_in(smbd.USER, smbd.PASSWORD, SHARE) == OK
+        return smb
+
+    viewer, user = connect(), connect()
+    for number in range(1000):
+        name = f"last-close{number}"
+        viewed = viewer.open(name, smb3.SHARE_ALL)[1]
+        assert user.close(user.open(name, smb3.SHARE_ALL, DELETE, DELETE_ON_CLOSE)[1]) == OK
+        closing = begin(viewer.close, viewed)
+        while (opened := user.open(name, smb3.SHARE_ALL))[0] == DELETE_PENDING:
+            pass
+        assert opened[0] == user.write(opened[1], 0, b"new") == user.close(opened[1]) == closing.result(ANSWER_S) == OK
+        handle = user.open(name, smb3.SHARE_ALL)[1]
+        if user.read(handle, 0, 3)[1] != b"new":
+            return True
+        user.close(handle)
+    return False
+
+
 # By the names in the page. smbstatus comes first, because it would stop at the locks that other trials leave.
 TRIALS: dict[str, Callable[[Answers], bool]] = {
     "smbstatus": smbstatus_blocks_client,
     "password": change_undoes_change,
+    "last-close": save_meets_last_close,
     "waiter": lambda c: waiter_sleeps(c, kill_smbd) & waiter_sleeps(c, lose_node),
     "panic": move_panics,
     "notify": new_watch_misses_change,
