@@ -2,8 +2,11 @@
 """walk_deletions.py: files are deleted while a client of another node has them open, and saved again after its crash.
 
 Each node has a *viewer*, which opens a file for each node. A user of that node deletes it, so the records end up on all
-nodes. Then the viewer's smbd is killed, or the viewer waits for what the round's faults do to it. When it has had no
-answer for SAVE_AFTER_S, users save new files under those names, and read them again. check_deletions.py judges that."""
+nodes. Then the viewer's smbd is killed, or the viewer waits for what the round's faults do to it. SAVE_AFTER_S after
+its smbd has ended, users save new files under those names, and read them again. check_deletions.py judges that.
+
+An smbd that only stalls goes on to delete the files itself. A save at that moment can vanish with any Samba
+(doc/samba-faults.md, `last-close`), so none is tried."""
 import contextlib
 import itertools
 import random
@@ -65,7 +68,7 @@ class Deletions(threading.Thread):
         if self.is_answered(viewer) and not self.ending.wait(PAUSE_S) and self.is_answered(viewer):
             self.watch.note(since, "viewed", k, name, "pending" if status else "admitted")
 
-    def view(self, viewer, names, since):
+    def view(self, viewer, pid, names, since):
         """How the viewer has ended"""
         is_killed = self.dice.random() < KILLED_SHARE
         until = time.monotonic() + self.dice.uniform(*(KILLED_AFTER_S if is_killed else VIEW_S))
@@ -77,9 +80,21 @@ class Deletions(threading.Thread):
         if not is_killed:
             viewer.socket.close()
             return "left"
-        port = viewer.socket.getsockname()[1]
-        self.admin.run(self.k, f"kill -KILL $(ss -Htnp dport = :{port} | grep -Po '\"smbd[^\"]*\",pid=\\K[0-9]+')")
+        self.admin.run(self.k, f"kill -KILL {pid}")
         return "killed"
+
+    def smbd_pid(self, viewer):
+        port = viewer.socket.getsockname()[1]
+        return int(self.admin.run(self.k, f"ss -Htnp dport = :{port} | grep -Po '\"smbd[^\"]*\",pid=\\K[0-9]+'")
+                   .split()[0])
+
+    def has_ended(self, pid, boots):
+        node = self.admin.c.node(self.k)
+        if node["state"] in ("off", "booting") or node["boots"] != boots:
+            return True
+        with contextlib.suppress(NotNow):
+            return self.admin.run(self.k, f"! kill -0 {pid} 2>/dev/null") == ""
+        return False
 
     def save(self, k, name):
         """Whether the file is still there afterwards; None: its deletion is pending"""
@@ -98,11 +113,14 @@ class Deletions(threading.Thread):
     def trial(self, names):
         since = time.monotonic()
         with self.client(self.k) as viewer:
+            boots, pid = self.admin.c.node(self.k)["boots"], self.smbd_pid(viewer)
             for k, name in zip(self.nodes, names):
                 must(viewer.open(name, smb3.SHARE_ALL)[0])
                 self.delete(k, name)
-            how = self.view(viewer, names, since)
-            self.ending.wait(SAVE_AFTER_S)
+            how = self.view(viewer, pid, names, since)
+        while not self.has_ended(pid, boots) and not self.ending.wait(PAUSE_S):
+            pass
+        self.ending.wait(SAVE_AFTER_S)
         while names and not self.ending.is_set():
             with contextlib.suppress(OSError):
                 if (is_kept := self.save(k := self.dice.choice(self.nodes), names[-1])) is not None:

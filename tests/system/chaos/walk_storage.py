@@ -90,6 +90,7 @@ class StorageAdmin(ReplicaAdmin):
         for k in self.everybody():
             self.mount_at_boot(k)
             self.write_conf(k, self.smb_conf)
+        cluster.sh(1, "crm_resource --restart -r c_smbd", 300)     # health is critical if file ids change under clients
         self.fstab = threading.Thread(target=self.follow_boots, daemon=True)
         self.fstab.start()
 
