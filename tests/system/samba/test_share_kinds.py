@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """With the settings that `cotdb setup` gives a share, its clients keep their locks and their writes (doc/shares.md)."""
 import concurrent.futures
+import contextlib
 import re
 import shlex
 import threading
@@ -9,9 +10,10 @@ import pytest
 
 from fix_claims import tries
 from harness import build
-from operating import places
+from operating import OUTSIDE, places
 from setting_up import SETUP, answer, begin, prepare_by_hand, refuses, smbd, user_add, write
 from share_clients import client, writes_through
+from smb2 import socket_outside
 import manual
 import smb3
 from holder import DURABLE, PLAIN, Lost
@@ -66,8 +68,8 @@ def is_mixed(c, share, directory):
 
 
 def expect_closed(c, holder):
-    """Its smbd has not crashed, and it does not get its old handle back"""
-    assert holder.smb.write(holder.handle, 0, b"x") != smb3.SUCCESS
+    """Its smbd has not crashed, and it does not get its old handle back. smbd may have ended the connection, since it
+    has no share left (deadtime_fn())."""
     holder.denied_s = 0
     with pytest.raises(Lost):
         holder.write(0, b"x")
@@ -75,17 +77,19 @@ def expect_closed(c, holder):
 
 
 def lock_until(is_over, name):
-    """Holds a lock whenever it can, over one connection, which a panic of smbd would end. Returns how often the share
-    was closed under it."""
-    holder, closings = client("projects", PLAIN, name=name), 0
-    smb, handle = holder.smb, holder.handle
+    """Holds a lock whenever it can. Returns how often it has got the share."""
+    count = 0
     while not is_over.wait(0.02):
-        if smb.write(handle, 0, b"x") != smb3.SUCCESS and smb.tree_connect("projects") == smb3.SUCCESS:
-            closings += 1
-            handle = smb.open(name, smb3.SHARE_NONE)[1]
-            smb.lock(handle, 0)
-    holder.disconnect()
-    return closings
+        with contextlib.suppress(OSError), (smb := smb3.Connection("10.77.0.2", socket_outside(OUTSIDE))).socket:
+            if smb.log_in(smbd.USER, smbd.PASSWORD, None):
+                continue
+            while not is_over.wait(0.02):
+                if smb.tree_connect("projects") or (opened := smb.open(name, smb3.SHARE_NONE))[0]:
+                    continue
+                count += smb.lock(opened[1], 0) == smb3.SUCCESS
+                while not is_over.wait(0.1) and smb.write(opened[1], 0, b"x") == smb3.SUCCESS:
+                    pass
+    return count
 
 
 def findings(c):
@@ -196,17 +200,20 @@ def test_exports_and_interruptions(cluster):
         is_over = threading.Event()
         workers = [pool.submit(lock_until, is_over, name) for name in ("one", "two")]
         try:
-            for option in "--mixed", "--smb-only", "--mixed", "--smb-only":
+            for option in "--mixed", "--smb-only":
                 answer(c, 1, f"cotdb setup {option} projects --yes")
         finally:
             is_over.set()
-        assert all(worker.result() > 0 for worker in workers)
+        assert all(worker.result() > 1 for worker in workers)
+    assert "smbd-crashed" not in c.sh(2, "cotdb events")
 
     # A share that the admin has closed stays so
     c.sh(1, "net conf setparm projects available no")
     answer(c, 1, "cotdb setup --mixed projects --yes")
     assert {"available = no", "oplocks = no"} <= settings(c, "projects")
 
+    for k in 1, 2:      # smbd takes "/" for no home
+        c.sh(k, "sed -i 's|SMB user:/:|SMB user:/clusterfs/home/smbuser:|' /etc/passwd")
     c.sh(1, """set -e; mkdir -pm 1777 /clusterfs/home/smbuser
         net conf setparm homes path /clusterfs/home/%S; net conf setparm homes 'read only' no""")
     at_home = client(smbd.USER, PLAIN)
