@@ -80,7 +80,8 @@ def test_takeover(cluster):
     assert sum("posix locking = no" in line for line in lines) == 1
     assert all(("sync always = no" if "[denied]" in line else "sync always = yes") in line
                for line in lines if "path = " in line)
-    assert "[payroll]" in (question := done["kept"][0]) and "--smb-only" in question and "[old]" not in question
+    question, = (line for line in done["kept"] if "--smb-only" in line)
+    assert "[payroll]" in question and "[old]" not in question
     plan = "\n".join(line for line in lines if not line.startswith("registry:"))
     for name in "[homes]", "[holiday]", "interfaces = lo", "passdb backend", "netbios name", "vfs objects", \
             "multi channel", "each waits for the disk":
