@@ -25,11 +25,15 @@ const char *share_reach_name(enum share_reach reach)
 	return names[reach];
 }
 
-bool share_has_files(const struct smb_conf *conf, size_t section)
+bool share_is_for_files(const struct smb_conf *conf, size_t section)
 {
 	return !smb_conf_bool(conf, section, "printable", false) &&
-	       smb_conf_bool(conf, section, "available", true) &&
 	       strcmp(conf->sections[section].name, "IPC$") != 0;
+}
+
+bool share_has_files(const struct smb_conf *conf, size_t section)
+{
+	return share_is_for_files(conf, section) && smb_conf_bool(conf, section, "available", true);
 }
 
 bool share_is_writable(const struct smb_conf *conf, size_t section)

@@ -24,6 +24,8 @@ enum share_reach {
 /* For JSON: "vfs-ceph". NULL for SHARE_WHOLE. */
 const char *share_reach_name(enum share_reach reach);
 
+/* Whether that section is neither a printer nor IPC$. It may be unavailable now. */
+bool share_is_for_files(const struct smb_conf *conf, size_t section);
 /* Whether clients can connect to that section for files */
 bool share_has_files(const struct smb_conf *conf, size_t section);
 /* The same, and it does not just send them to another server */

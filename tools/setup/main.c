@@ -92,6 +92,7 @@ static void setup_plan(struct setup *s)
 		if (has_ground)
 			(void)step_take(s, pacemaker_plan);
 		continuous_read(s);
+		/* A restart spares the closing of shares. restart_plan() adds winbindd's reasons. */
 		s->restarts_smbd = restart_is_needed(s);
 		if (s->stage == SETUP_DONE
 			? s->refusals.n == 0

@@ -6,6 +6,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include "daemon/samba/share.h"
 #include "takeover.h"
 #include "tools/common/name.h"
 #include "tools/common/run.h"
@@ -150,8 +151,7 @@ size_t registry_share_named(struct setup *s, const struct smb_conf *conf, const 
 
 	if (section == 0 && is_trial(s))
 		return 0;
-	if (section == 0 || smb_conf_bool(conf, section, "printable", false) ||
-	    name_equal(share, "IPC$"))
+	if (section == 0 || !share_is_for_files(conf, section) || name_equal(share, "IPC$"))
 		refusal = text_format("%s %s: there is no such file share; add it with --share",
 				      option, share);
 	else if (samba_index_find(&s->registry.own_index, share) == 0 &&

@@ -75,7 +75,7 @@ static bool has_posix_locks(const struct search *q, size_t section)
 	if (c->is_fresh || c->named != SHARE_UNDECIDED)
 		return c->named == SHARE_MIXED;
 	/* A share that is unavailable now may be opened again */
-	return !smb_conf_bool(q->conf, section, "printable", false) &&
+	return share_is_for_files(q->conf, section) &&
 	       share_kind_of(q->conf, section) != SHARE_SMB_ONLY;
 }
 

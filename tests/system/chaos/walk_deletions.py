@@ -19,7 +19,7 @@ from smb2 import DELETE, sockets_outside
 from walk_smb import connect
 import smb3
 
-DELETE_ON_CLOSE, DELETE_PENDING, END_OF_FILE, SHARE = 0x1000, 0xC0000056, 0xC0000011, "share"
+SHARE = "share"
 VIEW_S, KILLED_AFTER_S, KILLED_SHARE = (20, 120), (0, 5), 0.5
 SAVE_AFTER_S, PAUSE_S = 3, 1
 
@@ -51,7 +51,7 @@ class Deletions(threading.Thread):
 
     def delete(self, k, name):
         with self.client(k) as smb:
-            status, handle = smb.open(name, smb3.SHARE_ALL, DELETE, DELETE_ON_CLOSE)
+            status, handle = smb.open(name, smb3.SHARE_ALL, DELETE, smb3.DELETE_ON_CLOSE)
             must(status or smb.close(handle))
 
     def is_answered(self, viewer):
@@ -63,7 +63,7 @@ class Deletions(threading.Thread):
         """An smbd whose daemon is gone may answer one more request, so the viewer has to get two answers."""
         with self.client(k := self.dice.choice(self.nodes)) as smb:
             status, handle = smb.open(name, smb3.SHARE_ALL)
-            if status not in (0, DELETE_PENDING) or not status and smb.close(handle):
+            if status not in (0, smb3.DELETE_PENDING) or not status and smb.close(handle):
                 return
         if self.is_answered(viewer) and not self.ending.wait(PAUSE_S) and self.is_answered(viewer):
             self.watch.note(since, "viewed", k, name, "pending" if status else "admitted")
@@ -100,13 +100,13 @@ class Deletions(threading.Thread):
         """Whether the file is still there afterwards; None: its deletion is pending"""
         with self.client(k) as smb:
             status, handle = smb.open(name, smb3.SHARE_ALL)
-            if status == DELETE_PENDING:
+            if status == smb3.DELETE_PENDING:
                 return None
             must(status or smb.write(handle, 0, name.encode()) or smb.close(handle))
-            status, handle = smb.open(name, smb3.SHARE_ALL, smb3.READ_AND_WRITE | DELETE, DELETE_ON_CLOSE)
+            status, handle = smb.open(name, smb3.SHARE_ALL, smb3.READ_AND_WRITE | DELETE, smb3.DELETE_ON_CLOSE)
             must(status)
             status, data = smb.read(handle, 0, len(name))
-            must(status if status != END_OF_FILE else 0)
+            must(status if status != smb3.END_OF_FILE else 0)
             smb.close(handle)
             return data == name.encode()
 

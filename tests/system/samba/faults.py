@@ -25,7 +25,6 @@ CONF = f"[{STREAMS}]\npath = /clusterfs/share3\nread only = no\nvfs objects = st
 ANSWER_S = 30 * PATIENCE
 ASLEEP_S = 5        # a process that watches another one asks twice a second whether that exists
 EXCLUSIVE_WAITING, NAME_NOT_FOUND = 0x2, 0xC0000034
-DELETE_ON_CLOSE, DELETE_PENDING = 0x1000, 0xC0000056
 READ, READ_AND_HANDLE, MSG_DBWRAP_MODIFIED = 1, 3, 4003
 OPEN_TDB = "import sys, tdb; db = tdb.Tdb(sys.argv[1], 0, 0x1CC1)"      # with the flags of a volatile database
 # Of a record of locking.tdb (lib/samba_record.c): its owner, the number of its waiters, and the first of them
@@ -339,9 +338,9 @@ def save_meets_last_close(c: Answers) -> bool:
     for number in range(1000):
         name = f"last-close{number}"
         viewed = viewer.open(name, smb3.SHARE_ALL)[1]
-        assert user.close(user.open(name, smb3.SHARE_ALL, DELETE, DELETE_ON_CLOSE)[1]) == OK
+        assert user.close(user.open(name, smb3.SHARE_ALL, DELETE, smb3.DELETE_ON_CLOSE)[1]) == OK
         closing = begin(viewer.close, viewed)
-        while (opened := user.open(name, smb3.SHARE_ALL))[0] == DELETE_PENDING:
+        while (opened := user.open(name, smb3.SHARE_ALL))[0] == smb3.DELETE_PENDING:
             pass
         assert opened[0] == user.write(opened[1], 0, b"new") == user.close(opened[1]) == closing.result(ANSWER_S) == OK
         handle = user.open(name, smb3.SHARE_ALL)[1]
