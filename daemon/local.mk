@@ -7,8 +7,6 @@ include daemon/floors/local.mk
 include daemon/forward/local.mk
 include daemon/reclock/local.mk
 include daemon/worker/local.mk
-include daemon/cib/local.mk
 include daemon/pacemaker/local.mk
-include daemon/samba/local.mk
 include daemon/watch/local.mk
 include daemon/supervisor/local.mk

@@ -30,7 +30,8 @@ cotdb_base_sources = \
 	lib/text.h \
 	lib/utf8.h \
 	lib/veto.c lib/veto.def lib/veto.h
-libcotdb_base_a_SOURCES = $(cotdb_base_sources) lib/version.c lib/version.h lib/version_none.c
+libcotdb_base_a_SOURCES = $(cotdb_base_sources) lib/reclock_spec.c lib/reclock_spec.h \
+	lib/version.c lib/version.h lib/version_none.c
 
 # libcotdb-client: the client library in our own programs. Pacemaker fences a node whose monitor fails, and while packages
 # are upgraded a program may stand beside the library of another release.
@@ -74,3 +75,6 @@ libsmbd_a_SOURCES = \
 	lib/smbd/smb2.c lib/smbd/smb2.h \
 	lib/smbd/tree_connect.c lib/smbd/tree_connect.h \
 	lib/smbd/version.c lib/smbd/version.h
+
+include lib/cib/local.mk
+include lib/samba/local.mk

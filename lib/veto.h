@@ -24,7 +24,7 @@ struct veto_row {
 };
 
 /* The one decision about every fencing that cotdb asks for: the veto that forbids it, or NULL if it is allowed.
- * vetoes: those that hold for the node (daemon/cib/cib_vetoes.c); is_in_ring: corosync still sees it. */
+ * vetoes: those that hold for the node (lib/cib/cib_vetoes.c); is_in_ring: corosync still sees it. */
 const struct veto_row *veto_find(uint16_t vetoes, bool is_in_ring);
 /* For the admin: why the node is not fenced, and what to type */
 void veto_text(const struct veto_row *veto, const char *node, bool is_in_ring, char *text,

@@ -24,7 +24,7 @@ pkglibexec_SCRIPTS += packaging/before-removal
 CLEANFILES += packaging/before-removal $(bashcompletion_DATA) $(zshcompletion_DATA)
 
 completion_tables = $(srcdir)/tools/common/commands.def $(srcdir)/lib/reason.def $(srcdir)/lib/event.def \
-	$(srcdir)/daemon/cib/cib_rules.def $(srcdir)/tools/check/rules.def $(srcdir)/tools/cotdb/health/problems.def
+	$(srcdir)/lib/cib/cib_rules.def $(srcdir)/tools/check/rules.def $(srcdir)/tools/cotdb/health/problems.def
 packaging/bash/cotdb: packaging/bash/cotdb.in lib/rows.awk packaging/commands.awk $(completion_tables)
 	$(AM_V_GEN)$(MKDIR_P) packaging/bash && $(AWK) -f $(srcdir)/lib/rows.awk -f $(srcdir)/packaging/commands.awk \
 		$(completion_tables) $(srcdir)/packaging/bash/cotdb.in > $@.tmp && mv -f $@.tmp $@

@@ -28,6 +28,7 @@
 #define COTDB_IPC_H
 
 #include <sys/types.h>
+#include "lib/cib/cib_enums.h"
 #include "lib/cursor.h"
 #include "lib/reason.h"
 
@@ -40,13 +41,6 @@
 #define IPC_WITNESS_MAX 60000
 #define FLOORS_FILE	"floors" /* in state_dir */
 #define MEMBERS_FILE	"members"
-
-/* What keeps a node from running resources, in Pacemaker; the last three are the ctdb command's words for it */
-enum standby { STANDBY_OFF, STANDBY_ADMIN, STANDBY_STOPPED, STANDBY_DISABLED, STANDBY_BANNED };
-
-/* Which interface an address gets on a node: the one that has its network, the one that its resource names, none because
- * a constraint bans it there, or one that cannot be told before it has the address */
-enum address_nic { NIC_BY_NETWORK, NIC_NAMED, NIC_BANNED, NIC_UNKNOWN };
 
 enum ipc_write {
 	IPC_WRITE_DELETES = 1,	  /* as in struct core_change */

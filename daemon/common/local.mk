@@ -3,7 +3,6 @@
 noinst_LIBRARIES += libcommon.a
 libcommon_a_SOURCES = \
 	daemon/common/child.c daemon/common/child.h \
-	daemon/common/corosync_crypto.h \
 	daemon/common/cpg_members.c daemon/common/cpg_members.h \
 	daemon/common/directory.c daemon/common/directory.h \
 	daemon/common/fatal.c daemon/common/fatal.h \
@@ -13,7 +12,6 @@ libcommon_a_SOURCES = \
 	daemon/common/ipc.c daemon/common/ipc.h \
 	daemon/common/job.c daemon/common/job.h \
 	daemon/common/journal.c daemon/common/journal.h daemon/common/journal_json.c lib/event.def \
-	daemon/common/link_attribute.h \
 	daemon/common/list.h \
 	daemon/common/log.c daemon/common/log.h \
 	daemon/common/log_qb.c \
@@ -22,7 +20,6 @@ libcommon_a_SOURCES = \
 	daemon/common/loop.c daemon/common/loop.h \
 	daemon/common/fault.def daemon/common/options.c daemon/common/options.def daemon/common/options.h \
 	daemon/common/options_reload.c daemon/common/options_reload.h \
-	daemon/common/reclock_spec.c daemon/common/reclock_spec.h \
 	daemon/common/saved_file.c daemon/common/saved_file.h \
 	daemon/common/serving.c daemon/common/serving.h \
 	daemon/common/serving_judge.c daemon/common/serving_judge.h \

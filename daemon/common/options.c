@@ -11,8 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include "lib/duration.h"
+#include "lib/reclock_spec.h"
 #include "lib/text.h"
-#include "reclock_spec.h"
 #include "tunable_table.h"
 
 #define COUNT_MAX 1000000U

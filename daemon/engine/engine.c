@@ -29,7 +29,7 @@
 #include "daemon/common/fatal.h"
 #include "daemon/common/log.h"
 #include "daemon/common/options_reload.h"
-#include "daemon/common/reclock_spec.h"
+#include "lib/reclock_spec.h"
 #include "daemon/engine/controls/tunable.h"
 #include "daemon/engine/events/events.h"
 #include "engine_ops.h"

@@ -8,7 +8,7 @@
 #define COTDB_NODE_NAMES_H
 
 #include <stdint.h>
-#include "daemon/cib/cib.h"
+#include "lib/cib/cib.h"
 
 struct node_names {
 	char *name[CIB_MAX_NODES]; /* by nodeid - 1; NULL: none is known */

@@ -12,7 +12,7 @@
 
 #include <stdint.h>
 #include <glib.h>
-#include "daemon/cib/cib.h"
+#include "lib/cib/cib.h"
 #include "fence_history.h"
 #include "daemon/common/ipc.h"
 #include "node_names.h"

@@ -16,7 +16,7 @@
 #include <crm/crm.h>
 #include <crm/cib.h>
 #include <crm/common/xml.h>
-#include "daemon/cib/cib_corosync.h"
+#include "lib/cib/cib_corosync.h"
 #include "daemon/common/log.h"
 
 #define READ_PAUSE_MS 200U /* changes come in bursts */

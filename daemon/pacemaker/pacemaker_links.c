@@ -11,7 +11,7 @@
 #include "pacemaker.h"
 
 #include <string.h>
-#include "daemon/common/link_attribute.h"
+#include "lib/cib/link_attribute.h"
 #include "daemon/common/log.h"
 #include "lib/payload.h"
 

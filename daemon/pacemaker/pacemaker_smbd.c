@@ -6,9 +6,9 @@
 
 #include <limits.h>
 #include <string.h>
-#include "daemon/cib/cib_passive.h"
+#include "lib/cib/cib_passive.h"
 #include "daemon/common/serving.h"
-#include "daemon/samba/smb_conf.h"
+#include "lib/samba/smb_conf.h"
 
 static bool runs_smbd(const struct cib *cib, const struct cib_node *n)
 {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * backend.h: what a kind of recovery lock has to do. A new one is a file like backend_flock.c, a row in reclock.c, and
- * its form in daemon/common/reclock_spec.c. A process has one lock, so a backend keeps its state in its own file.
+ * its form in lib/reclock_spec.c. A process has one lock, so a backend keeps its state in its own file.
  *
  * Each function may block for as long as the filesystem or lock manager does, but never waits for another holder.
  */
@@ -9,7 +9,7 @@
 #define COTDB_RECLOCK_BACKEND_H
 
 #include "daemon/common/options.h"
-#include "daemon/common/reclock_spec.h"
+#include "lib/reclock_spec.h"
 #include "daemon/core/core.h"
 
 struct reclock {

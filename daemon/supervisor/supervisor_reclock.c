@@ -16,7 +16,7 @@
 #include <unistd.h>
 #include "daemon/common/child.h"
 #include "daemon/common/log.h"
-#include "daemon/common/reclock_spec.h"
+#include "lib/reclock_spec.h"
 #include "lib/shell_word.h"
 #include "supervisor.h"
 

@@ -9,7 +9,7 @@
 #define COTDB_AGREEMENT_H
 
 #include "daemon/common/serving.h"
-#include "daemon/samba/account_table.h"
+#include "lib/samba/account_table.h"
 
 #define GID_UNKNOWN UINT32_MAX /* releases before 0.6 report only a user's uid */
 

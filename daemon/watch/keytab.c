@@ -18,7 +18,7 @@
 #include <strings.h>
 #include <tdb.h>
 #include <unistd.h>
-#include "daemon/samba/machine_keys.h"
+#include "lib/samba/machine_keys.h"
 #include "lib/fd.h"
 #include "lib/protocol.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * mount_caches.c: tests the caches of the shares' mounts (daemon/samba/caches.h). Their settings can change at any time.
+ * mount_caches.c: tests the caches of the shares' mounts (lib/samba/caches.h). Their settings can change at any time.
  *
  * The result is only published. It is none of the node's tests, because a move would not help: a volume's settings are
  * the same on all nodes.
@@ -10,7 +10,7 @@
 
 #include <stdio.h>
 #include <string.h>
-#include "daemon/samba/caches.h"
+#include "lib/samba/caches.h"
 
 static int caches_print(void *arg)
 {

@@ -20,7 +20,7 @@
 #include <string.h>
 #include <unistd.h>
 #include "daemon/common/log.h"
-#include "daemon/samba/caches.h"
+#include "lib/samba/caches.h"
 #include "lib/monotonic.h"
 
 #define PROBES_PER_SECOND 8U

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* fuzz_machine_keys.c: any bytes as the machine account's record in secrets.tdb, and as a keytab */
 #include <stdlib.h>
-#include "daemon/samba/machine_keys.h"
+#include "lib/samba/machine_keys.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *p, size_t len);
 

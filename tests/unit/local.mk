@@ -14,8 +14,8 @@ LDADD = $(filter %_world.a,$^) libcommand.a libreport.a libcheck.a libcommand.a 
 include tests/unit/cli/local.mk
 
 # what the test test-cib-settings compares Pacemaker with
-noinst_PROGRAMS += tests/unit/daemon/cib/cib_show
-tests_unit_daemon_cib_cib_show_LDADD = libcotdb-cib.a $(XML_LIBS) $(BZ2_LIBS)
+noinst_PROGRAMS += tests/unit/lib/cib/cib_show
+tests_unit_lib_cib_cib_show_LDADD = libcotdb-cib.a $(XML_LIBS) $(BZ2_LIBS)
 
 # what the test long-layout gives to Pacemaker's tools
 noinst_PROGRAMS += tests/unit/tools/layout_show
@@ -28,16 +28,6 @@ check_PROGRAMS += $(unit_tests)
 TESTS += $(unit_tests)
 
 unit_tests += tests/unit/agent/test_agent_metadata
-unit_tests += tests/unit/daemon/cib/test_cib_check
-unit_tests += tests/unit/daemon/cib/test_cib_corosync
-unit_tests += tests/unit/daemon/cib/test_cib_followers
-unit_tests += tests/unit/daemon/cib/test_cib_link
-unit_tests += tests/unit/daemon/cib/test_cib_places
-unit_tests += tests/unit/daemon/cib/test_cib_read
-unit_tests += tests/unit/daemon/cib/test_cib_service
-unit_tests += tests/unit/daemon/cib/test_cib_settings
-unit_tests += tests/unit/daemon/cib/test_cib_standby
-unit_tests += tests/unit/daemon/cib/test_cib_vetoes
 unit_tests += tests/unit/daemon/common/test_cpg_members
 unit_tests += tests/unit/daemon/common/test_journal
 unit_tests += tests/unit/daemon/common/test_log
@@ -50,8 +40,6 @@ unit_tests += tests/unit/daemon/engine/test_times
 unit_tests += tests/unit/daemon/engine/addresses/test_address_book
 unit_tests += tests/unit/daemon/engine/addresses/test_address_link
 unit_tests += tests/unit/daemon/engine/addresses/test_address_serving
-unit_tests += tests/unit/daemon/samba/test_caches
-unit_tests += tests/unit/daemon/samba/test_share
 unit_tests += tests/unit/daemon/engine/addresses/test_conn_keep
 unit_tests += tests/unit/daemon/engine/addresses/test_conn_share
 unit_tests += tests/unit/daemon/engine/addresses/test_kernel_watch
@@ -67,6 +55,18 @@ unit_tests += tests/unit/daemon/supervisor/test_retire
 unit_tests += tests/unit/daemon/supervisor/test_supervisor_engine
 unit_tests += tests/unit/daemon/supervisor/test_supervisor_start
 unit_tests += tests/unit/daemon/worker/test_worker
+unit_tests += tests/unit/lib/cib/test_cib_check
+unit_tests += tests/unit/lib/cib/test_cib_corosync
+unit_tests += tests/unit/lib/cib/test_cib_followers
+unit_tests += tests/unit/lib/cib/test_cib_link
+unit_tests += tests/unit/lib/cib/test_cib_places
+unit_tests += tests/unit/lib/cib/test_cib_read
+unit_tests += tests/unit/lib/cib/test_cib_service
+unit_tests += tests/unit/lib/cib/test_cib_settings
+unit_tests += tests/unit/lib/cib/test_cib_standby
+unit_tests += tests/unit/lib/cib/test_cib_vetoes
+unit_tests += tests/unit/lib/samba/test_caches
+unit_tests += tests/unit/lib/samba/test_share
 unit_tests += tests/unit/lib/test_codec
 unit_tests += tests/unit/lib/test_cursor
 unit_tests += tests/unit/lib/test_exit_reason
@@ -232,7 +232,7 @@ $(files_tests): libfiles_world.a
 
 # Tests that need more than their own file and LDADD
 EXTRA_tests_unit_agent_test_agent_metadata_DEPENDENCIES = agent/cotdbd
-EXTRA_tests_unit_daemon_cib_test_cib_check_DEPENDENCIES = cib-schema/cotdb.rng
+EXTRA_tests_unit_lib_cib_test_cib_check_DEPENDENCIES = cib-schema/cotdb.rng
 EXTRA_tests_unit_tools_test_manual_DEPENDENCIES = $(man_MANS)
 tests_unit_daemon_engine_addresses_test_conn_keep_SOURCES = tests/unit/daemon/engine/addresses/test_conn_keep.c \
 	tests/unit/daemon/engine/addresses/conn_world.c tests/unit/daemon/engine/addresses/conn_world.h

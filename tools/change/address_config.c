@@ -10,7 +10,7 @@
 #include <arpa/inet.h>
 #include <stdlib.h>
 #include <libxml/parser.h>
-#include "daemon/cib/cib_graph.h"
+#include "lib/cib/cib_graph.h"
 #include "tools/common/address_agent.h"
 #include "tools/common/service_address.h"
 

@@ -12,7 +12,7 @@
 
 #include <stdlib.h>
 #include "edit.h"
-#include "daemon/cib/cib_keeping.h"
+#include "lib/cib/cib_keeping.h"
 #include "lib/json_add.h"
 #include "lib/status/field.h"
 #include "tools/common/progress.h"

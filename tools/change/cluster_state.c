@@ -3,7 +3,7 @@
 #include "config.h"
 #include "change.h"
 
-#include "daemon/cib/cib_operation.h"
+#include "lib/cib/cib_operation.h"
 #include "lib/monotonic.h"
 #include "tools/common/ask.h"
 

@@ -4,7 +4,7 @@
 #ifndef COTDB_CHANGE_EDIT_H
 #define COTDB_CHANGE_EDIT_H
 
-#include "daemon/cib/cib_xml.h"
+#include "lib/cib/cib_xml.h"
 #include "tools/layout/layout.h"
 
 /* "" for NULL */

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "findings.h"
-#include "daemon/cib/cib_fetch.h"
+#include "lib/cib/cib_fetch.h"
 #include "smbd.h"
 
 int main(int argc, char **argv)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * caches.c: the findings about mounts whose caches lose writes (daemon/samba/caches.h), with the commands that turn those
+ * caches.c: the findings about mounts whose caches lose writes (lib/samba/caches.h), with the commands that turn those
  * off. `cotdb setup` prints the same ones.
  *
  * A finding names no node if its fix is for the whole cluster, so that it is the same from each node, and is listed once.

@@ -13,9 +13,9 @@
 #include "failover.h"
 #include "findings.h"
 #include "keeping.h"
-#include "daemon/cib/cib_corosync.h"
-#include "daemon/cib/cib_fetch.h"
-#include "daemon/common/corosync_crypto.h"
+#include "lib/cib/cib_corosync.h"
+#include "lib/cib/cib_fetch.h"
+#include "lib/cib/corosync_crypto.h"
 #include "tools/common/json_print.h"
 #include "lib/json_add.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * check.h: `cotdb check`: the configuration of corosync and Pacemaker, as far as cotdb depends on
- * it. The rules are rules.def and daemon/cib/cib_rules.def, the schema is cotdb.rng.
+ * it. The rules are rules.def and lib/cib/cib_rules.def, the schema is cotdb.rng.
  */
 #ifndef COTDB_CHECK_H
 #define COTDB_CHECK_H

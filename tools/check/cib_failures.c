@@ -12,7 +12,7 @@
 #include <stdio.h>
 #include <strings.h>
 #include <libxml/hash.h>
-#include "daemon/cib/cib_operation.h"
+#include "lib/cib/cib_operation.h"
 
 #define FAIL_COUNT "fail-count-"
 

@@ -14,9 +14,9 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <strings.h>
-#include "daemon/cib/cib_graph.h"
-#include "daemon/cib/cib_xml.h"
-#include "daemon/samba/smb_conf.h"
+#include "lib/cib/cib_graph.h"
+#include "lib/cib/cib_xml.h"
+#include "lib/samba/smb_conf.h"
 #include "tools/layout/layout.h"
 
 /* With their defaults, GlusterFS stalls for up to two periods of 42 s, and CephFS for about 70 s */

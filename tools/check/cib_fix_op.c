@@ -10,7 +10,7 @@
  */
 #include "config.h"
 #include "cib_check.h"
-#include "daemon/cib/cib_xml.h"
+#include "lib/cib/cib_xml.h"
 
 #include <stdio.h>
 

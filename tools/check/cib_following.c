@@ -7,9 +7,9 @@
 #include "cib_check.h"
 
 #include <stdlib.h>
-#include "daemon/cib/cib_followers.h"
-#include "daemon/cib/cib_graph.h"
-#include "daemon/cib/cib_xml.h"
+#include "lib/cib/cib_followers.h"
+#include "lib/cib/cib_graph.h"
+#include "lib/cib/cib_xml.h"
 #include "fix_layout.h"
 #include "tools/picture/pacemaker.h"
 

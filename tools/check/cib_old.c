@@ -11,7 +11,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/cib/cib_graph.h"
+#include "lib/cib/cib_graph.h"
 
 static bool is_own_smbd(const struct cib_primitive *p)
 {

@@ -2,7 +2,7 @@
 /*
  * cib_places.c: the rules about where Pacemaker runs the daemon, and whether it does.
  *
- * The daemon itself refuses a clone-max that is proved to be too low (daemon/cib/cib_verdict.c). Any other node that is
+ * The daemon itself refuses a clone-max that is proved to be too low (lib/cib/cib_verdict.c). Any other node that is
  * not kept off may be an arbitrator, on standby for good or without Pacemaker: that is a warning.
  */
 #include "config.h"
@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "fix_layout.h"
-#include "daemon/cib/cib_graph.h"
+#include "lib/cib/cib_graph.h"
 
 /* ---- clone-max ---- */
 

@@ -13,8 +13,8 @@
 #include <string.h>
 #include <strings.h>
 #include "fix_layout.h"
-#include "daemon/cib/cib_passive.h"
-#include "daemon/common/reclock_spec.h"
+#include "lib/cib/cib_passive.h"
+#include "lib/reclock_spec.h"
 #include "tools/layout/layout.h"
 
 #define START_MARGIN_MS 10000U /* processes, corosync, TDB files; the agent's own 3 s */

@@ -16,8 +16,8 @@
 #include <string.h>
 #include <strings.h>
 #include "fix_layout.h"
-#include "daemon/cib/cib_graph.h"
-#include "daemon/common/reclock_spec.h"
+#include "lib/cib/cib_graph.h"
+#include "lib/reclock_spec.h"
 #include "tools/layout/layout.h"
 
 enum role {

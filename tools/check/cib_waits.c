@@ -8,8 +8,8 @@
 
 #include <stdlib.h>
 #include "fix_layout.h"
-#include "daemon/cib/cib_graph.h"
-#include "daemon/cib/cib_xml.h"
+#include "lib/cib/cib_graph.h"
+#include "lib/cib/cib_xml.h"
 #include "tools/layout/layout.h"
 
 struct waits {

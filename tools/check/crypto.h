@@ -3,7 +3,7 @@
 #ifndef COTDB_CHECK_CRYPTO_H
 #define COTDB_CHECK_CRYPTO_H
 
-#include "daemon/cib/cib.h"
+#include "lib/cib/cib.h"
 
 /* How to make that corosync encrypt */
 const char *check_crypto_fix(const struct cib_corosync *corosync);

@@ -17,7 +17,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <time.h>
-#include "daemon/cib/cib_operation.h"
+#include "lib/cib/cib_operation.h"
 #include "lib/monotonic.h"
 #include "votes.h"
 

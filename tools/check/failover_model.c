@@ -10,8 +10,8 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include "daemon/cib/cib_operation.h"
-#include "daemon/common/link_attribute.h"
+#include "lib/cib/cib_operation.h"
+#include "lib/cib/link_attribute.h"
 
 /* A lifted obstacle's elements go, but a node that was away comes back as after a boot */
 static void obstacles_lift(const struct simulation *s, xmlNode *root)

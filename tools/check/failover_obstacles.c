@@ -9,8 +9,8 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include "daemon/cib/cib_operation.h"
-#include "daemon/common/link_attribute.h"
+#include "lib/cib/cib_operation.h"
+#include "lib/cib/link_attribute.h"
 #include "tools/common/text_list.h"
 
 #define FAIL_COUNT "fail-count-"

@@ -4,7 +4,7 @@
 #define COTDB_CHECK_FAILOVER_PRIVATE_H
 
 #include <libxml/hash.h>
-#include "daemon/cib/cib_xml.h"
+#include "lib/cib/cib_xml.h"
 #include "findings.h"
 #include "tools/forecast/model.h"
 

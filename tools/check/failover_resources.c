@@ -15,7 +15,7 @@
 #include "failover_private.h"
 
 #include <stdlib.h>
-#include "daemon/cib/cib_graph.h"
+#include "lib/cib/cib_graph.h"
 
 struct search {
 	struct simulation *s;

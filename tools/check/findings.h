@@ -3,12 +3,12 @@
 #ifndef COTDB_CHECK_FINDINGS_H
 #define COTDB_CHECK_FINDINGS_H
 
-#include "daemon/cib/cib.h"
+#include "lib/cib/cib.h"
 
 /* The daemon's rules come first, so each has the number of its enum cib_refusal */
 enum cib_rule {
 #define CIB_RULE(id, name, severity, reason, sentence, affected, cure) CIB_RULE_##id,
-#include "daemon/cib/cib_rules.def"
+#include "lib/cib/cib_rules.def"
 #undef CIB_RULE
 #define CHECK_RULE(id, name, severity, sentence, affected, cure) CIB_RULE_##id,
 #include "rules.def"

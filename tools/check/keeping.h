@@ -3,7 +3,7 @@
 #ifndef COTDB_CHECK_KEEPING_H
 #define COTDB_CHECK_KEEPING_H
 
-#include "daemon/cib/cib_keeping.h"
+#include "lib/cib/cib_keeping.h"
 #include "findings.h"
 #include "lib/json_add.h"
 

@@ -19,8 +19,8 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
-#include "daemon/common/reclock_spec.h"
-#include "daemon/samba/share.h"
+#include "lib/reclock_spec.h"
+#include "lib/samba/share.h"
 #include "tools/common/run.h"
 
 struct search {

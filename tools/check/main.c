@@ -8,7 +8,7 @@
 #include "check.h"
 
 #include <string.h>
-#include "daemon/cib/cib_fetch.h"
+#include "lib/cib/cib_fetch.h"
 #include "tools/common/tool.h"
 
 int main(int argc, char **argv)

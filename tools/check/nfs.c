@@ -16,8 +16,8 @@
 #include <strings.h>
 #include <unistd.h>
 #include <sys/stat.h>
-#include "daemon/common/reclock_spec.h"
-#include "daemon/samba/share.h"
+#include "lib/reclock_spec.h"
+#include "lib/samba/share.h"
 #include "place.h"
 #include "tools/common/run.h"
 #include "tools/common/text_list.h"

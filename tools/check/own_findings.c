@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "daemon/cib/cib_corosync.h"
-#include "daemon/cib/cib_fetch.h"
+#include "lib/cib/cib_corosync.h"
+#include "lib/cib/cib_fetch.h"
 #include "failover.h"
 #include "lib/fd.h"
 #include "lib/json_add.h"

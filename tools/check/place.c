@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/samba/share.h"
+#include "lib/samba/share.h"
 #include "tools/common/text_list.h"
 
 char *place_tidy(char *place)

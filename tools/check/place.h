@@ -9,8 +9,8 @@
 #ifndef COTDB_CHECK_PLACE_H
 #define COTDB_CHECK_PLACE_H
 
-#include "daemon/samba/mounts.h"
-#include "daemon/samba/smb_conf.h"
+#include "lib/samba/mounts.h"
+#include "lib/samba/smb_conf.h"
 
 /* Removes the empty parts of a path, and returns it */
 char *place_tidy(char *place);

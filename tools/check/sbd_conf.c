@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "daemon/cib/cib.h"
+#include "lib/cib/cib.h"
 #include "env_file.h"
 #include "lib/fd.h"
 

@@ -11,7 +11,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/samba/share.h"
+#include "lib/samba/share.h"
 
 struct place {
 	size_t section;

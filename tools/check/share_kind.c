@@ -10,7 +10,7 @@
 #include "smbd.h"
 
 #include <stdlib.h>
-#include "daemon/samba/share.h"
+#include "lib/samba/share.h"
 #include "tools/smb_conf/load.h"
 
 enum share_kind share_kind_of(const struct smb_conf *conf, size_t section)

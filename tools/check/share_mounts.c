@@ -10,9 +10,9 @@
 #include <stdlib.h>
 #include <string.h>
 #include "fix_layout.h"
-#include "daemon/cib/cib_graph.h"
-#include "daemon/common/reclock_spec.h"
-#include "daemon/samba/share.h"
+#include "lib/cib/cib_graph.h"
+#include "lib/reclock_spec.h"
+#include "lib/samba/share.h"
 
 /* What a clone of ocf:heartbeat:Filesystem mounts */
 struct managed {

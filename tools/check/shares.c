@@ -16,7 +16,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/samba/share_root.h"
+#include "lib/samba/share_root.h"
 
 #define FILEID "fileid"
 

@@ -11,7 +11,7 @@
 #include "lib/smbd/version.h"
 #include "check.h"
 #include "daemon/common/socket_path.h"
-#include "daemon/samba/mounts.h"
+#include "lib/samba/mounts.h"
 #include "lib/cotdb.h"
 #include "lib/json_add.h"
 #include "lib/smbd/build.h"

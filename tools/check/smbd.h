@@ -4,7 +4,7 @@
 #ifndef COTDB_CHECK_SMBD_H
 #define COTDB_CHECK_SMBD_H
 
-#include "daemon/samba/smb_conf.h"
+#include "lib/samba/smb_conf.h"
 #include "findings.h"
 
 struct json_object;
@@ -98,7 +98,7 @@ void check_share_mounts(const struct cib *cib, const struct cib_primitive *smbd,
 const struct cib_primitive *check_mount_resource(const struct cib *cib, const struct mounts *mounts,
 						 const char *directory);
 
-/* caches.c: reports a node's list of tested mounts (daemon/samba/caches.h) */
+/* caches.c: reports a node's list of tested mounts (lib/samba/caches.h) */
 void check_caches(const struct cib *cib, struct json_object *list, const char *node,
 		  uint32_t nodeid, bool has_two_servers, struct cib_findings *f);
 /* Whether smbd may run on several nodes at once */

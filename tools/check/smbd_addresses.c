@@ -14,7 +14,7 @@
 #include <string.h>
 #include "lib/smbd/keeper_file.h"
 #include "lib/smbd/listen.h"
-#include "daemon/cib/cib_graph.h"
+#include "lib/cib/cib_graph.h"
 
 #define ANY_PORT 445U /* addresses are compared, not ports */
 

@@ -26,8 +26,8 @@
 #include "config.h"
 #include "check.h"
 
-#include "daemon/cib/cib_corosync.h"
-#include "daemon/cib/cib_fetch.h"
+#include "lib/cib/cib_corosync.h"
+#include "lib/cib/cib_fetch.h"
 #include "smbd.h"
 #include "tools/common/json_print.h"
 #include "tools/picture/pacemaker.h"

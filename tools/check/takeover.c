@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
-#include "daemon/samba/share.h"
+#include "lib/samba/share.h"
 #include "tools/common/name.h"
 #include "tools/common/text_list.h"
 #include "tools/smb_conf/obstacles.h"

@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 #include <libxml/parser.h>
-#include "daemon/cib/cib_xml.h"
+#include "lib/cib/cib_xml.h"
 #include "run.h"
 
 #define METADATA_MS 30000U /* Pacemaker's own limit for that action */

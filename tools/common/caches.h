@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* caches.h: how a command tests the mounts of daemon/samba/caches.h, although they may hang */
+/* caches.h: how a command tests the mounts of lib/samba/caches.h, although they may hang */
 #ifndef COTDB_TOOLS_CACHES_H
 #define COTDB_TOOLS_CACHES_H
 
-#include "daemon/samba/caches.h"
+#include "lib/samba/caches.h"
 
 /* Tests all mounts of the list at once. One that has not answered in time is not tested. */
 void caches_read_all(json *list, unsigned int timeout_ms);

@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include "daemon/samba/smb_conf.h"
+#include "lib/samba/smb_conf.h"
 #include "run.h"
 #include "text_list.h"
 

@@ -3,7 +3,7 @@
 #ifndef COTDB_FORECAST_EFFECTS_H
 #define COTDB_FORECAST_EFFECTS_H
 
-#include "daemon/cib/cib.h"
+#include "lib/cib/cib.h"
 
 /* What Pacemaker would do to a resource that runs now */
 struct forecast_effect {

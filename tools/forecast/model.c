@@ -5,8 +5,8 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include "daemon/cib/cib_operation.h"
-#include "daemon/common/link_attribute.h"
+#include "lib/cib/cib_operation.h"
+#include "lib/cib/link_attribute.h"
 
 /* The version for a file that states none. Pacemaker knows it from 2.0 on. */
 #define SCHEMA "pacemaker-3.0"

@@ -8,7 +8,7 @@
 #ifndef COTDB_FORECAST_MODEL_H
 #define COTDB_FORECAST_MODEL_H
 
-#include "daemon/cib/cib.h"
+#include "lib/cib/cib.h"
 #include "transition.h"
 
 /* The id of a constraint that only the model has */

@@ -10,7 +10,7 @@
 #include "model.h"
 
 #include <stdio.h>
-#include "daemon/cib/cib_operation.h"
+#include "lib/cib/cib_operation.h"
 #include "tools/common/text_list.h"
 
 #define SCORE_INFINITY 1000000

@@ -5,7 +5,7 @@
 
 #include <stdint.h>
 #include <libxml/hash.h>
-#include "daemon/cib/cib_xml.h"
+#include "lib/cib/cib_xml.h"
 #include "scheduler.h"
 
 struct transition {

@@ -6,7 +6,7 @@
 #include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/cib/cib.h"
+#include "lib/cib/cib.h"
 #include "tools/common/address_agent.h"
 #include "tools/common/text_list.h"
 

@@ -10,7 +10,7 @@
 #include "plan.h"
 
 #include <strings.h>
-#include "daemon/cib/cib_xml.h"
+#include "lib/cib/cib_xml.h"
 
 #define CHAIN_MAX 64
 

@@ -6,7 +6,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/common/link_attribute.h"
+#include "lib/cib/link_attribute.h"
 #include "tools/common/text_list.h"
 
 static void *grown(void *list, size_t n, size_t size)

@@ -9,7 +9,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/cib/cib_xml.h"
+#include "lib/cib/cib_xml.h"
 #include "tools/common/text_list.h"
 
 #define OPTIONS "cib-bootstrap-options"

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "tools/common/clean.h"
-#include "daemon/cib/cib_fetch.h"
+#include "lib/cib/cib_fetch.h"
 #include "tools/common/json_print.h"
 #include "old.h"
 #include "tools/common/tool.h"

@@ -13,7 +13,7 @@
 #ifndef COTDB_MIGRATE_OLD_H
 #define COTDB_MIGRATE_OLD_H
 
-#include "daemon/cib/cib_xml.h"
+#include "lib/cib/cib_xml.h"
 #include "write.h"
 
 struct tool;

@@ -16,7 +16,7 @@
 #include <arpa/inet.h>
 #include <stdlib.h>
 #include <strings.h>
-#include "daemon/cib/cib_graph.h"
+#include "lib/cib/cib_graph.h"
 #include "tools/common/text_list.h"
 
 #define COTDB	  LAYOUT_COTDB_CLONE

@@ -10,7 +10,7 @@
 #include "operate.h"
 
 #include <stdio.h>
-#include "daemon/samba/smb_conf.h"
+#include "lib/samba/smb_conf.h"
 #include "tools/common/dns_query.h"
 #include "tools/common/domain_dns.h"
 #include "tools/common/run.h"

@@ -9,7 +9,7 @@
 #include "config.h"
 #include "spread.h"
 
-#include "daemon/cib/cib_passive.h"
+#include "lib/cib/cib_passive.h"
 
 int moves_check_gentle(struct operation *o, const struct cib_node *n)
 {

@@ -13,7 +13,7 @@
 #include <poll.h>
 #include <time.h>
 #include <unistd.h>
-#include "daemon/cib/cib_followers.h"
+#include "lib/cib/cib_followers.h"
 #include "lib/fd.h"
 #include "lib/monotonic.h"
 #include "tools/cotdb/top/top.h"

@@ -11,7 +11,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <unistd.h>
-#include "daemon/cib/cib_corosync.h"
+#include "lib/cib/cib_corosync.h"
 #include "lib/monotonic.h"
 #include "tools/common/run.h"
 

@@ -20,7 +20,7 @@
 
 #include <stdlib.h>
 #include <strings.h>
-#include "daemon/cib/cib_followers.h"
+#include "lib/cib/cib_followers.h"
 #include "lib/monotonic.h"
 
 /* ---- what may be restarted ---- */

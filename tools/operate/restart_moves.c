@@ -14,7 +14,7 @@
 #include "spread.h"
 
 #include <inttypes.h>
-#include "daemon/cib/cib_passive.h"
+#include "lib/cib/cib_passive.h"
 #include "tools/cotdb/top/top.h"
 
 /* The names of the nodes that are still to be restarted; the caller's to put */

@@ -17,7 +17,7 @@
 #include "spread.h"
 
 #include <limits.h>
-#include "daemon/cib/cib_graph.h"
+#include "lib/cib/cib_graph.h"
 #include "lib/monotonic.h"
 
 /* ---- what is ---- */

@@ -13,7 +13,7 @@
 #include "operate.h"
 
 #include <stdlib.h>
-#include "daemon/samba/smb_conf.h"
+#include "lib/samba/smb_conf.h"
 #include "lib/monotonic.h"
 #include "lib/smbd/claim.h"
 #include "tools/common/run.h"

@@ -9,8 +9,8 @@
 #include "operate.h"
 
 #include <stdlib.h>
-#include "daemon/cib/cib_corosync.h"
-#include "daemon/common/reclock_spec.h"
+#include "lib/cib/cib_corosync.h"
+#include "lib/reclock_spec.h"
 #include "tools/check/findings.h"
 #include "tools/common/run.h"
 #include "tools/cotdb/health/health.h"

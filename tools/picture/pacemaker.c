@@ -7,8 +7,8 @@
 #include <string.h>
 #include <strings.h>
 #include <time.h>
-#include "daemon/cib/cib_followers.h"
-#include "daemon/cib/cib_xml.h"
+#include "lib/cib/cib_followers.h"
+#include "lib/cib/cib_xml.h"
 #include "lib/exit_reason.h"
 #include "lib/veto.h"
 #include "tools/layout/layout.h"

@@ -3,7 +3,7 @@
 #ifndef COTDB_PICTURE_PACEMAKER_H
 #define COTDB_PICTURE_PACEMAKER_H
 
-#include "daemon/cib/cib.h"
+#include "lib/cib/cib.h"
 #include "lib/json_add.h"
 
 /* The fact "pacemaker"; the caller's to put */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * accounts.c: whether the servers agree on the Unix accounts that decide access (daemon/samba/account_scope.h).
+ * accounts.c: whether the servers agree on the Unix accounts that decide access (lib/samba/account_scope.h).
  *
  * Before there is a cluster, this node's accounts are compared with those that ssh finds on the others. Once cotdb runs,
  * each node publishes its own, whether or not smbd runs there. So a node that ssh does not reach is compared before smbd
@@ -11,7 +11,7 @@
 
 #include <poll.h>
 #include <stdlib.h>
-#include "daemon/samba/account_table.h"
+#include "lib/samba/account_table.h"
 #include "lib/monotonic.h"
 #include "tools/cotdb/health/health.h"
 #include "tools/picture/picture.h"

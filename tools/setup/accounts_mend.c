@@ -12,7 +12,7 @@
 #include "setup.h"
 
 #include <stdlib.h>
-#include "daemon/samba/account_table.h"
+#include "lib/samba/account_table.h"
 #include "lib/shell_word.h"
 
 /* Debian and Fedora give people and their groups the ids between these (login.defs(5)) */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * caches.c: a first setup refuses a filesystem that was seen to lose writes (daemon/samba/caches.h). Each node tests its
+ * caches.c: a first setup refuses a filesystem that was seen to lose writes (lib/samba/caches.h). Each node tests its
  * own mount, the others in `cotdb setup --local`. A cluster that has served only gets a note, since a refusal would keep
  * setup from repairing it.
  */

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <strings.h>
 #include <unistd.h>
-#include "daemon/cib/cib_corosync.h"
-#include "daemon/cib/cib_fetch.h"
-#include "daemon/cib/cib_xml.h"
+#include "lib/cib/cib_corosync.h"
+#include "lib/cib/cib_fetch.h"
+#include "lib/cib/cib_xml.h"
 
 bool cluster_node_is_ready(const struct cib_node *node)
 {

@@ -12,8 +12,8 @@
 #include "compare.h"
 
 #include <stdlib.h>
-#include "daemon/cib/cib_graph.h"
-#include "daemon/common/link_attribute.h"
+#include "lib/cib/cib_graph.h"
+#include "lib/cib/link_attribute.h"
 
 #define OLD_APART_SCORE (-100)
 

@@ -6,8 +6,8 @@
 #include "config.h"
 #include "setup.h"
 
-#include "daemon/cib/cib_corosync.h"
-#include "daemon/common/corosync_crypto.h"
+#include "lib/cib/cib_corosync.h"
+#include "lib/cib/corosync_crypto.h"
 #include "tools/check/crypto.h"
 
 #define LAST_PLAIN_BY_DEFAULT "3.1.10"

@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <tdb.h>
 #include <unistd.h>
-#include "daemon/samba/account_scope.h"
+#include "lib/samba/account_scope.h"
 #include "tools/smb_conf/obstacles.h"
 
 #define CTDB_DATABASES "/var/lib/ctdb/persistent/*.tdb.[0-9]*"

@@ -6,7 +6,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include "daemon/samba/share.h"
+#include "lib/samba/share.h"
 #include "takeover.h"
 #include "tools/common/name.h"
 #include "tools/common/run.h"

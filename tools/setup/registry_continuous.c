@@ -10,7 +10,7 @@
 #include "registry.h"
 
 #include <stdlib.h>
-#include "daemon/samba/share_root.h"
+#include "lib/samba/share_root.h"
 #include "tools/check/smbd.h"
 
 #define PERSISTENT "persistent handles"

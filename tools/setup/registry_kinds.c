@@ -7,7 +7,7 @@
 #include "registry.h"
 
 #include <stdlib.h>
-#include "daemon/samba/share.h"
+#include "lib/samba/share.h"
 #include "tools/check/place.h"
 #include "tools/check/smbd.h"
 #include "tools/common/name.h"

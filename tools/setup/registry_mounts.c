@@ -15,7 +15,7 @@
 
 #include <errno.h>
 #include <stdlib.h>
-#include "daemon/samba/share.h"
+#include "lib/samba/share.h"
 #include "tools/common/run.h"
 #include "tools/picture/picture.h"
 

@@ -4,7 +4,7 @@
 #include "registry.h"
 
 #include <stdlib.h>
-#include "daemon/samba/share_root.h"
+#include "lib/samba/share_root.h"
 #include "takeover.h"
 #include "tools/check/smbd.h"
 #include "tools/common/name.h"

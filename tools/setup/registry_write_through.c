@@ -9,7 +9,7 @@
 #include "registry.h"
 
 #include <stdlib.h>
-#include "daemon/samba/share.h"
+#include "lib/samba/share.h"
 #include "tools/check/smbd.h"
 
 /* The shares that are left as they are, by the reason */

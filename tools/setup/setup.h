@@ -23,10 +23,10 @@
 
 #include <stdio.h>
 #include <string.h>
-#include "daemon/cib/cib.h"
-#include "daemon/common/reclock_spec.h"
-#include "daemon/samba/mounts.h"
-#include "daemon/samba/smb_conf.h"
+#include "lib/cib/cib.h"
+#include "lib/reclock_spec.h"
+#include "lib/samba/mounts.h"
+#include "lib/samba/smb_conf.h"
 #include "lib/json_add.h"
 #include "lib/status/field.h"
 #include "tools/change/address_config.h"
@@ -285,7 +285,7 @@ char *old_server_digest(void);
 void old_server_compare(struct setup *s, const char *node, const char *digest);
 
 /* accounts.c */
-/* This node's table for that scope (daemon/samba/account_table.h); the caller's to put. NULL: it cannot be read. */
+/* This node's table for that scope (lib/samba/account_table.h); the caller's to put. NULL: it cannot be read. */
 json *accounts_here(json *scope);
 /* It needs the rest of the plan */
 void accounts_check(struct setup *s);

@@ -13,7 +13,7 @@
 #include "registry.h"
 
 #include <stdlib.h>
-#include "daemon/samba/share.h"
+#include "lib/samba/share.h"
 
 #define AVAILABLE "available"
 

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
-#include "daemon/cib/cib_graph.h"
+#include "lib/cib/cib_graph.h"
 #include "lib/monotonic.h"
 #include "tools/common/run.h"
 

@@ -18,7 +18,7 @@
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
-#include "daemon/samba/share.h"
+#include "lib/samba/share.h"
 #include "lib/monotonic.h"
 #include "tools/common/run.h"
 

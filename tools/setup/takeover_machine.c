@@ -11,7 +11,7 @@
 #include <fnmatch.h>
 #include <stdlib.h>
 #include "daemon/common/state_file.h"
-#include "daemon/samba/share.h"
+#include "lib/samba/share.h"
 #include "tools/smb_conf/obstacles.h"
 
 #define MAP	"username map"

@@ -9,7 +9,7 @@
 #include "takeover.h"
 
 #include <stdlib.h>
-#include "daemon/samba/share_root.h"
+#include "lib/samba/share_root.h"
 #include "tools/check/smbd.h"
 #include "tools/common/name.h"
 #include "tools/smb_conf/compare.h"

@@ -11,8 +11,8 @@
 
 #include <stdlib.h>
 #include <sys/stat.h>
-#include "daemon/samba/account_table.h"
-#include "daemon/samba/share.h"
+#include "lib/samba/account_table.h"
+#include "lib/samba/share.h"
 #include "lib/shell_word.h"
 #include "takeover_acls.h"
 #include "tools/common/name.h"

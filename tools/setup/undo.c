@@ -4,8 +4,8 @@
 #include "compare.h"
 
 #include <stdlib.h>
-#include "daemon/cib/cib_followers.h"
-#include "daemon/cib/cib_graph.h"
+#include "lib/cib/cib_followers.h"
+#include "lib/cib/cib_graph.h"
 
 #define FOLLOWERS_LEFT                                                                             \
 	"the resources for NFS or for event scripts cannot run without the file service"

@@ -4,7 +4,7 @@
 #include "compare.h"
 
 #include <stdlib.h>
-#include "daemon/cib/cib_corosync.h"
+#include "lib/cib/cib_corosync.h"
 #include "tools/common/address_agent.h"
 
 /* A monitor has to outlast a pause that corosync tolerates. 0: the default does. */

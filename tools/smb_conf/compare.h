@@ -3,7 +3,7 @@
 #ifndef COTDB_SAMBA_COMPARE_H
 #define COTDB_SAMBA_COMPARE_H
 
-#include "daemon/samba/smb_conf.h"
+#include "lib/samba/smb_conf.h"
 
 #define SAMBA_NO_SECTION ((size_t)-1)
 

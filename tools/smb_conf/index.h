@@ -3,7 +3,7 @@
 #ifndef COTDB_SAMBA_INDEX_H
 #define COTDB_SAMBA_INDEX_H
 
-#include "daemon/samba/smb_conf.h"
+#include "lib/samba/smb_conf.h"
 
 struct samba_index {
 	struct samba_index_entry {

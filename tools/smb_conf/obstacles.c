@@ -5,7 +5,7 @@
 
 #include <string.h>
 #include <strings.h>
-#include "daemon/samba/share.h"
+#include "lib/samba/share.h"
 #include "tools/common/name.h"
 #include "tools/common/text_list.h"
 

@@ -16,7 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include "daemon/common/corosync_crypto.h"
+#include "lib/cib/corosync_crypto.h"
 #include "daemon/common/log.h"
 #include "daemon/engine/children/helpers.h"
 

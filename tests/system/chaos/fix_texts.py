@@ -8,11 +8,11 @@ import runpy
 TOP = pathlib.Path(__file__).resolve().parents[3]
 # Each table's file and macro, and the first of a row's strings that belongs to the fix. The name is the very first.
 TABLES = {"tools/cotdb/health/problems.def": ("health", "PROBLEM", 3),
-          "daemon/cib/cib_rules.def": ("check", "CIB_RULE", 3),
+          "lib/cib/cib_rules.def": ("check", "CIB_RULE", 3),
           "tools/check/rules.def": ("check", "CHECK_RULE", 3),
           "lib/veto.def": ("veto", "VETO", 2)}
 # Where else fixes are written, also in place of a row's
-OTHERS = ("tools/cotdb/health/*", "tools/picture/*", "tools/check/*", "tools/verify/*", "daemon/cib/cib_rules.c",
+OTHERS = ("tools/cotdb/health/*", "tools/picture/*", "tools/check/*", "tools/verify/*", "lib/cib/cib_rules.c",
           "lib/reason.def", "lib/veto.c", "daemon/engine/waits/waits.c", "daemon/engine/clients/answer.def")
 STRINGS = re.compile(r"""/\*.*?\*/|'(?:\\.|[^'\\])'|((?:"(?:\\.|[^"\\])*"\s*)+)""", re.S)
 

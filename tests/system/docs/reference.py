@@ -23,7 +23,7 @@ def table_rows():
         yield "reason", name, f"{KINDS[kind]}; OCF exit code {ocf}" if ocf != "0" else "", text, "", "", ""
     for _, name, severity, *texts in rows("tools/cotdb/health/problems.def", "PROBLEM"):
         yield "problem", name, severity.lower(), *texts
-    for _, name, severity, _, *texts in rows("daemon/cib/cib_rules.def", "CIB_RULE"):
+    for _, name, severity, _, *texts in rows("lib/cib/cib_rules.def", "CIB_RULE"):
         yield "finding", name, severity.lower() + "; keeps a node from serving", *texts, ""
     for _, name, severity, *texts in rows("tools/check/rules.def", "CHECK_RULE"):
         yield "finding", name, severity.lower(), *texts, ""

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/samba/mounts.h"
+#include "lib/samba/mounts.h"
 #include "tools/check/smbd.h"
 #include "tools/common/text_list.h"
 

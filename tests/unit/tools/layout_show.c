@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/cib/cib_xml.h"
+#include "lib/cib/cib_xml.h"
 #include "tools/common/service_address.h"
 
 #define SET(spec, name, list)                                                                      \

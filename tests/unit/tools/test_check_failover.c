@@ -3,7 +3,7 @@
  * test_check_failover.c: when the scheduler is asked again, planned changes, and the rules about GlusterFS and CephFS.
  * What the real scheduler answers is tested in tests/system/agent/test-cib-failover.
  */
-#include "tests/unit/daemon/cib/cib_rows.h"
+#include "tests/unit/lib/cib/cib_rows.h"
 
 #include <sys/mman.h>
 #include <unistd.h>

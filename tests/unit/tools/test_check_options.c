@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* test_check_options.c: the CIB's parameters against the options in the status of each node */
 #include <json-c/json.h>
-#include "tests/unit/daemon/cib/cib_rows.h"
+#include "tests/unit/lib/cib/cib_rows.h"
 #include "tools/check/check.h"
 
 #define NODE(name, options)  "{'node':{'name':'" name "'},'options':{" options "}}"

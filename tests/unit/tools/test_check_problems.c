@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* test_check_problems.c: check presents what the rules of health find in the statuses */
 #include <json-c/json.h>
-#include "tests/unit/daemon/cib/cib_rows.h"
+#include "tests/unit/lib/cib/cib_rows.h"
 
 #define check_space   mock_check_space
 #define check_serving mock_check_serving

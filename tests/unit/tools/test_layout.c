@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* test_layout.c: the plans of tools/layout, as the daemon and `cotdb check` read them; long-layout asks Pacemaker */
 #include <stdlib.h>
-#include "tests/unit/daemon/cib/cib_rows.h"
+#include "tests/unit/lib/cib/cib_rows.h"
 #include "tools/layout/layout.h"
 
 #define BEFORE                                                                                     \

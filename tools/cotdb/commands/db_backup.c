@@ -20,7 +20,7 @@
 #include <sys/statvfs.h>
 #include <time.h>
 #include <unistd.h>
-#include "daemon/samba/smb_conf.h"
+#include "lib/samba/smb_conf.h"
 #include "lib/cotdb.h"
 #include "lib/json_add.h"
 #include "lib/protocol.h"

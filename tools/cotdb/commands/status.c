@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/cib/cib_corosync.h"
+#include "lib/cib/cib_corosync.h"
 #include "daemon/common/supervisor_ask.h"
 #include "lib/status/field.h"
 #include "tools/common/ask.h"

@@ -158,7 +158,7 @@ static const char *finding_affected(json *finding)
 	} rules[] = {
 #define CIB_RULE(id, name, severity, reason, sentence, affected, fix) { name, affected },
 #define CHECK_RULE(id, name, severity, sentence, affected, fix)	      { name, affected },
-#include "daemon/cib/cib_rules.def"
+#include "lib/cib/cib_rules.def"
 #include "tools/check/rules.def"
 	};
 

@@ -10,7 +10,7 @@
 
 #include <stdlib.h>
 #include <strings.h>
-#include "daemon/samba/account_table.h"
+#include "lib/samba/account_table.h"
 #include "tools/common/text_list.h"
 
 /* cotdb-watch notices a new SID this much later at most, and smbd may have started in between */

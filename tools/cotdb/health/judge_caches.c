@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* judge_caches.c: mounts whose caches lose writes (daemon/samba/caches.h). That takes two nodes that serve one. */
+/* judge_caches.c: mounts whose caches lose writes (lib/samba/caches.h). That takes two nodes that serve one. */
 #include "config.h"
 #include "judge.h"
 
-#include "daemon/samba/caches.h"
+#include "lib/samba/caches.h"
 
 /* A node of an older release does not say which of its mounts matter */
 static bool is_served_elsewhere(const struct judge *j, const struct node *n, const char *directory)

@@ -10,7 +10,7 @@
 
 #include <stdlib.h>
 #include <strings.h>
-#include "daemon/samba/smb_conf.h"
+#include "lib/samba/smb_conf.h"
 #include "lib/shell_word.h"
 #include "tools/common/text_list.h"
 

@@ -39,7 +39,7 @@ static const struct entry {
 
 #include "tools/cotdb/health/problems.def"
 
-#include "daemon/cib/cib_rules.def"
+#include "lib/cib/cib_rules.def"
 #include "tools/check/rules.def"
 
 #include "lib/event.def"

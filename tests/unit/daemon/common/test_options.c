@@ -11,7 +11,7 @@
 #include <cmocka.h>
 #include "daemon/common/log.h"
 #include "daemon/common/options_reload.h"
-#include "daemon/common/reclock_spec.h"
+#include "lib/reclock_spec.h"
 
 static char error[512];
 

@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <cmocka.h>
 #include <stdlib.h>
-#include "daemon/samba/machine_keys.h"
+#include "lib/samba/machine_keys.h"
 #include "daemon/watch/watch.h"
 
 #define BYTES(text) slice_of(text, sizeof(text) - 1)

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
-#include "daemon/samba/caches.h"
+#include "lib/samba/caches.h"
 #include "lib/monotonic.h"
 
 static char directory[32];

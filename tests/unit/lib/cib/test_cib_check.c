@@ -58,7 +58,7 @@ static const char *sample(const char *name)
 	static char path[PATH_MAX];
 	const char *srcdir = getenv("srcdir");
 
-	(void)snprintf(path, sizeof(path), "%s/tests/unit/daemon/cib/samples/%s",
+	(void)snprintf(path, sizeof(path), "%s/tests/unit/lib/cib/samples/%s",
 		       srcdir != NULL ? srcdir : ".", name);
 	return path;
 }

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <corosync/cmap.h>
 #include <corosync/quorum.h>
-#include "daemon/common/corosync_crypto.h"
+#include "lib/cib/corosync_crypto.h"
 
 #define MAX_POSITIONS 4096U
 

@@ -13,8 +13,8 @@
 #include <cmocka.h>
 #include <corosync/cmap.h>
 #include <corosync/quorum.h>
-#include "daemon/cib/cib_corosync.h"
-#include "daemon/common/corosync_crypto.h"
+#include "lib/cib/cib_corosync.h"
+#include "lib/cib/corosync_crypto.h"
 #include "tools/check/findings.h"
 
 /* ---- cmap: lines "key=value" -------------------------------------------------------------------- */

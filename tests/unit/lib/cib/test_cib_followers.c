@@ -2,7 +2,7 @@
 /* test_cib_followers.c: NFS servers and event scripts: what check finds in their configuration, and their states */
 #include <stdlib.h>
 #include "cib_rows.h"
-#include "daemon/cib/cib_followers.h"
+#include "lib/cib/cib_followers.h"
 
 #define META(values)		"<meta_attributes id=\"m\">" values "</meta_attributes>"
 #define RETRY			V("failure-timeout", "30s")

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* test_cib_standby.c: what the CIB says of a node that runs no resources (daemon/cib/cib_standby.c) */
+/* test_cib_standby.c: what the CIB says of a node that runs no resources (lib/cib/cib_standby.c) */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <cmocka.h>
-#include "daemon/cib/cib.h"
+#include "lib/cib/cib.h"
 
 #define V(name, value)	 "<nvpair name=\"" name "\" value=\"" value "\"/>"
 #define SET(more, pairs) "<instance_attributes" more ">" pairs "</instance_attributes>"

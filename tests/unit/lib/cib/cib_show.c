@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include "daemon/cib/cib.h"
+#include "lib/cib/cib.h"
 
 #define DEFAULT_TIMEOUT_MS 20000
 

@@ -13,8 +13,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
-#include "daemon/common/ipc.h"
-#include "daemon/common/options.h"
+#include "cib_enums.h"
 #include "lib/reason.h"
 
 #define CIB_MAX_BYTES (16U << 20)

@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 #include "cib_private.h"
-#include "daemon/common/link_attribute.h"
+#include "lib/cib/link_attribute.h"
 
 /* Whether the address is in another network namespace, whose interfaces the engine cannot see */
 static bool is_in_namespace(const struct cib_primitive *p)

@@ -11,7 +11,7 @@
 
 #include <stdio.h>
 #include <string.h>
-#include "daemon/common/reclock_spec.h"
+#include "lib/reclock_spec.h"
 #include "lib/status/field.h"
 #include "share.h"
 

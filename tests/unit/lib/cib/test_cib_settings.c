@@ -10,7 +10,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <cmocka.h>
-#include "daemon/cib/cib.h"
+#include "lib/cib/cib.h"
 
 #define V(name, value)	  "<nvpair id=\"" name value "\" name=\"" name "\" value=\"" value "\"/>"
 #define META(id, more)	  "<meta_attributes id=\"" id "\">" more "</meta_attributes>"

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* test_cib_vetoes.c: from a CIB to whether cotdb may have a node fenced (daemon/cib/cib_vetoes.c, lib/veto.c) */
+/* test_cib_vetoes.c: from a CIB to whether cotdb may have a node fenced (lib/cib/cib_vetoes.c, lib/veto.c) */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,7 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <cmocka.h>
-#include "daemon/cib/cib.h"
+#include "lib/cib/cib.h"
 #include "lib/veto.h"
 
 #define V(name, value)	  "<nvpair name=\"" name "\" value=\"" value "\"/>"

@@ -14,7 +14,7 @@
 #include <sys/un.h>
 #include <sys/wait.h>
 #include <unistd.h>
-#include "daemon/samba/caches.h"
+#include "lib/samba/caches.h"
 #include "lib/fd.h"
 #include "lib/status/field.h"
 

@@ -10,7 +10,7 @@
 #include <cmocka.h>
 #include <errno.h>
 #include <unistd.h>
-#include "daemon/samba/share.h"
+#include "lib/samba/share.h"
 
 #define MOUNTS                                                                                     \
 	"/dev/sda1 / ext4 rw 0 0\n"                                                                \

@@ -11,7 +11,7 @@
 #include <unistd.h>
 #include <bzlib.h>
 #include <cmocka.h>
-#include "daemon/cib/cib.h"
+#include "lib/cib/cib.h"
 
 static char error[CIB_TEXT_SIZE];
 
