@@ -20,7 +20,7 @@ WRONG = ["nullPointerRedundantCheck", "ctunullpointer", "ctuuninitvar", "legacyU
 # Names and abbreviations that codespell takes for other words
 NAMES = "2st,ans,fro,iif,lates,nd,whats"
 # Those of Debian 12. Others find and format otherwise.
-VERSIONS = {"clang-tidy": "22", "clang-format": "14", "cppcheck": "2.10", "flake8": "5.0", "mypy": "1.0",
+VERSIONS = {"clang-tidy": "22", "clang-format": "22", "cppcheck": "2.10", "flake8": "5.0", "mypy": "1.0",
             "shellcheck": "0.9", "codespell": "2.2"}
 
 
@@ -98,7 +98,7 @@ def all_tools(scratch):
              ["mypy", "--cache-dir=/dev/null", "--no-error-summary", "--ignore-missing-imports",
               "--scripts-are-modules", "--check-untyped-defs", "--no-strict-optional"]),
         Tool("clang-format", lambda path, kind: kind in ("c", "h"),
-             ["clang-format", "--dry-run", "--style=file:.clang-format"]),
+             ["clang-format-22", "--dry-run", "--style=file:.clang-format"]),
         Tool("shellcheck", lambda path, kind: kind == "shell", ["shellcheck", "--format=gcc", "--external-sources"]),
         Tool("codespell", lambda path, kind: kind and path != "COPYING", ["codespell", "--quiet-level=3",
              "--ignore-words-list=" + NAMES]),

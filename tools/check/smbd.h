@@ -120,7 +120,7 @@ struct nfs_places {
 	struct nfs_place {
 		char *path,
 		    *place; /* as in the file, and as in place.h; place NULL: it is not known */
-	} * list;
+	} *list;
 	size_t n;
 	bool is_complete; /* all files of exports were read, and all places are known */
 };
