@@ -26,7 +26,7 @@ bool content_is_none(const struct core_content *a)
 	return a->seq == 0 && (a->generation != 0 || a->tag == 0);
 }
 
-/* Whether cotdb has not committed to the file, and the reporting member's release has no fingerprints. Equal
+/* Whether cotdb has not committed to the file, and the version has no fingerprint, as in some stored floors. Equal
  * versions then do not mean equal records. */
 static bool content_is_unnamed(const struct core_content *a)
 {

@@ -40,7 +40,6 @@ struct core_config {
 	uint8_t table_key[CORE_TABLE_KEY_SIZE]; /* random, and never sent (location_table.c) */
 	bool has_lock;				/* a recovery lock is configured */
 	bool has_witness;			/* ... and is a file, which can keep the floors */
-	bool encrypts;				/* no connection to a node that cannot */
 	/* As options and corosync's configuration say; core_fencing_rules() decides what comes of it */
 	bool allow_unfenced; /* departed nodes are taken for fenced */
 	bool fences_at_once; /* a lost node's fencing is asked for now, not after fence_grace */
@@ -49,9 +48,8 @@ struct core_config {
 	    round_ms; /* that the nodes share which want the same record (turn.c); 0: no turns */
 	uint32_t share_modes_db_id; /* of Samba's locking.tdb */
 	uint32_t probe_bytes;	    /* the padding of a link's probe (probe.c); 0: none */
-	uint32_t protocol; /* the newest that it speaks, to stand in for an older release; 0: all */
-	uint32_t part_bytes; /* of a commit in one packet (commit.c); 0: the usual */
-	uint32_t nodes;	     /* in corosync's nodelist, whatever runs there; 0: not known */
+	uint32_t part_bytes;	    /* of a commit in one packet (commit.c); 0: the usual */
+	uint32_t nodes;		    /* in corosync's nodelist, whatever runs there; 0: not known */
 	uint32_t state_timeout_ms, peer_timeout_ms, lock_timeout_ms, fence_grace_ms,
 	    revoke_timeout_ms;
 	uint32_t recover_pause_ms; /* between recoveries that are only asked for: core_recover() */

@@ -89,7 +89,7 @@ struct core_ops {
 	 * space too. apply: make the change in one transaction, durably. Each is answered once, by
 	 * core_commit_checked() or core_commit_applied() with its ticket; of a database there is one apply or write at
 	 * a time, in this order.
-	 * send: read all of it to core_transfer_part(); it does not change while that is wanted. is_paced: the receiver
+	 * send: read all of it to core_transfer_part(); it does not change while that is wanted. The receiver
 	 * calls core_transfer_taken(), which comes back here as taken. receive: one more
 	 * part of what another node has sent, of a newer cookie: forget the older; with is_last:
 	 * replace the file's content by them as one transaction, then core_transfer_written(). */
@@ -102,8 +102,7 @@ struct core_ops {
 			     bool is_lost);
 	void (*commit_apply)(void *world, uint32_t db_id, uint64_t ticket,
 			     const struct core_change *change);
-	void (*transfer_send)(void *world, uint32_t db_id, struct pnn to_pnn, uint64_t cookie,
-			      bool is_paced);
+	void (*transfer_send)(void *world, uint32_t db_id, struct pnn to_pnn, uint64_t cookie);
 	void (*transfer_taken)(void *world, uint32_t db_id, struct pnn to_pnn, uint64_t cookie,
 			       uint64_t bytes);
 	/* Is offered the last part first. True: it has taken the part, and now does the slow work without changing

@@ -26,11 +26,6 @@ struct core_sticky {
 	uint64_t duration_ms, pindown_ms;
 };
 void core_sticky(struct core *c, const struct core_sticky *s);
-/* A version that members had chosen, and the node that had it */
-struct core_awaited {
-	struct core_content content;
-	struct pnn source;
-};
 struct core_db_info {
 	uint32_t db_id;
 	uint32_t flags;
@@ -41,7 +36,6 @@ struct core_db_info {
 	bool is_lost; /* ... and no member has a good one */
 	struct pnn source;
 	/* If is_lost: the version that an absent node has; generation and tag 0: none */
-	struct core_awaited awaited;
 	struct core_db_count count;
 };
 /* Database number i, in the order of attaching; -ENOENT after the last */

@@ -82,8 +82,6 @@ struct core_peer {
 	char address[CORE_NAME_SIZE]; /* numeric IPv4 or IPv6 */
 	uint16_t port;
 	uint8_t key[CORE_KEY_SIZE];
-	bool can_encrypt;   /* its release knows how */
-	bool follows_links; /* ... and announces a new address when corosync's links change */
 };
 
 enum core_log {
@@ -118,7 +116,7 @@ struct core_change {
 	uint32_t generation, tag; /* of the resulting version */
 	struct slice records;	  /* a rec_buffer; empty: only the version changes */
 	bool is_whole;		  /* the records replace all others */
-	bool deletes;		  /* a record without a body is removed, not stored */
+	bool deletes; /* a record without a body is removed, not stored; the store decides that */
 };
 
 /* The history of a version (content.c): for each earlier generation with commits that it has gone through, the last

@@ -32,9 +32,9 @@ libcore_a_SOURCES = \
 	daemon/core/membership/probe.c \
 	daemon/core/membership/progress.c \
 	daemon/core/membership/silent.c \
-	daemon/core/membership/speaks.c \
 	daemon/core/membership/slot.c \
 	daemon/core/membership/step_down.c \
+	daemon/core/membership/version.c \
 	daemon/core/membership/view.c \
 	daemon/core/node.h \
 	daemon/core/parts.c daemon/core/parts.h \
@@ -77,7 +77,7 @@ libcore_a_SOURCES = \
 	daemon/core/replicas/loss.c daemon/core/replicas/data_gate.c \
 	daemon/core/replicas/cold_start.c daemon/core/replicas/cold_start.h \
 	daemon/core/replicas/cold_start_await.c daemon/core/replicas/cold_start_floors.c \
-	daemon/core/replicas/choose.c daemon/core/replicas/choose.h daemon/core/replicas/choose_older.c \
+	daemon/core/replicas/choose.c \
 	daemon/core/replicas/commit.c \
 	daemon/core/replicas/commit_prepare.c \
 	daemon/core/replicas/commit_read.c \

@@ -15,8 +15,8 @@ struct session {
 	uint64_t received_seq; /* of the peer's packets, the last one taken */
 	size_t untold_bytes;
 	uint64_t ack_due_ms; /* UINT64_MAX: none is due */
-	/* probe.c: the last PROBE; when the last ECHO was sent; whether one was answered over this connection */
-	uint64_t probe_seq, echo_ms;
+	/* probe.c: when the last ECHO was sent; whether one was answered over this connection */
+	uint64_t echo_ms;
 	bool awaits_echo, has_echoed;
 	/* delta.h: whether the output goes through delta; the connection's, or NULL; no differences until then */
 	bool is_staged;
@@ -31,7 +31,6 @@ struct node {
 	char name[CORE_NAME_SIZE];
 	char address[CORE_NAME_SIZE];
 	uint16_t port;
-	uint32_t protocol_max; /* in its last STATE */
 	bool is_member, is_active, is_connected, has_supervisor, is_untold, is_held;
 	/* It has left the view, or is in doubt: no packets of this generation go there or are taken from there, even
 	 * if it comes back. Some were dropped meanwhile, and later ones would rely on them (R7). */
@@ -39,7 +38,6 @@ struct node {
 	bool is_in_ring;      /* corosync's */
 	bool is_fence_asked;  /* with quorum ever since */
 	bool is_draining;     /* as it has reported in this generation (drain.c) */
-	uint32_t protocol;    /* its newest version, from its STATE for this generation */
 	bool is_staying;      /* ... that an admin has it drain */
 	bool is_leaving;      /* ... and that it is about to go: it gets no records any more */
 	enum reason kept_out; /* REASON_NONE unless the last ACTIVATE left it out */

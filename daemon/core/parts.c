@@ -270,7 +270,6 @@ static const struct mcast_kind mcast_kinds[] = {
 	[MCAST_ATTACH] = { false, db_attach_in },
 	[MCAST_RESTART] = { true, mcast_restart_in },
 	[MCAST_ACCEPT] = { true, mcast_accept_in },
-	[MCAST_COMMIT] = { false, commit_in },
 	[MCAST_DETACH] = { false, ballot_in },
 	[MCAST_VOTE] = { false, ballot_in },
 	[MCAST_LINKS] = { true, mcast_links_in },

@@ -41,7 +41,7 @@ static enum reason status_reason(const struct core *c, const char **text)
 	}
 	if (!c->is_active && c->membership->reason != REASON_STARTING &&
 	    c->membership->reason != REASON_NONE) {
-		*text = link_is_reason(c->membership->reason)
+		*text = c->membership->reason == REASON_NO_LINK
 			    ? c->membership->gate[CORE_GATE_LINK].text
 			: c->membership->reclock.text[0] ? c->membership->reclock.text
 							 : c->membership->topology_text;
@@ -287,7 +287,6 @@ int core_db_info(const struct core *c, size_t i, struct core_db_info *info)
 	info->is_behind = r->is_behind;
 	info->is_lost = r->is_lost;
 	info->source = r->source;
-	info->awaited = r->awaited;
 	info->count = c->databases->db[i]->count;
 	info->db_id = c->databases->db[i]->db_id;
 	info->flags = c->databases->db[i]->flags;

@@ -286,7 +286,6 @@ static bool engine_start_core(struct engine *e, const struct helpers_persisted *
 		.port = (uint16_t)o->number[OPTION_port],
 		.has_lock = o->text[OPTION_recovery_lock][0] != '\0',
 		.has_witness = reclock_spec_is_file(o->text[OPTION_recovery_lock]),
-		.encrypts = options_require_encryption(o),
 		.allow_unfenced = o->number[OPTION_allow_unfenced] != 0,
 		.fences_at_once = o->number[OPTION_fence_at_once] != 0,
 		.has_two_node = cluster_settings(e)->has_two_node,

@@ -197,10 +197,9 @@ static void op_commit_apply(void *world, uint32_t db_id, uint64_t ticket,
 	store_commit_apply(world, db_id, ticket, change);
 }
 
-static void op_transfer_send(void *world, uint32_t db_id, struct pnn to_pnn, uint64_t cookie,
-			     bool is_paced)
+static void op_transfer_send(void *world, uint32_t db_id, struct pnn to_pnn, uint64_t cookie)
 {
-	store_transfer_send(world, db_id, to_pnn.v, cookie, is_paced);
+	store_transfer_send(world, db_id, to_pnn.v, cookie);
 }
 
 static void op_transfer_taken(void *world, uint32_t db_id, struct pnn to_pnn, uint64_t cookie,

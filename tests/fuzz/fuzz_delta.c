@@ -46,7 +46,6 @@ static struct core *end_new(struct world *w)
 {
 	struct core *c = node_with_peer(w);
 
-	c->node[1]->protocol_max = CORE_PROTOCOL_MAX;
 	c->config.delta = (struct core_delta_limits){ 64, TOTAL_BYTES, 1000 };
 	return c;
 }

@@ -16,8 +16,7 @@
  *   - who has the lock does not find the sequence number that it has asked for with the commit of
  *     another client, which it would take for its own.
  * So this is I9 too. What was told is forgotten only as doc/limits.md says: when an admin accepts a loss (floors.c),
- * for some disks that are lost or put back (disk.c), and beside an older release, which may begin without any node that
- * has it, or commit below an absent node's floor.
+ * and for some disks that are lost or put back (disk.c).
  * Nor does it count from when a fenced engine goes on without a witness (floors.c, admin.c) until all nodes have met.
  */
 #include <stdlib.h>
@@ -88,7 +87,7 @@ static void check_held(struct sim *s, const struct vengine *e)
 /* For the same reason, no member of its generation holds a commit that is refused */
 static void check_refused(struct sim *s, const struct vengine *e, uint32_t commit)
 {
-	for (uint32_t i = 0; i < s->n && !s->has_older; i++) {
+	for (uint32_t i = 0; i < s->n; i++) {
 		const struct vengine *other = s->node[i].engine;
 
 		if (other != NULL && other->core != NULL && other->is_running &&
@@ -134,22 +133,11 @@ void check_replica_generation(struct sim *s, const struct incarnation *active, s
 {
 	uint32_t nodes = 0;
 
-	for (size_t i = 0; i < n; i++) {
+	for (size_t i = 0; i < n; i++)
 		nodes |= 1U << active[i].pnn.v;
-		s->has_mixed |= sim_is_older(s, active[i].boot_id);
-	}
 	s->is_forked &= n < s->n;
 	for (size_t i = 0; i < n; i++)
 		s->is_forked |= vfloors_have_forked(s, sim_engine_of(s, active[i]), nodes);
-	s->has_histories |= s->has_mixed && s->last_nodes != 0 && (s->last_nodes & nodes) == 0;
-	s->last_nodes = nodes;
-	if (!s->has_mixed)
-		return;
-	s->has_histories |= s->has_changed_disks || s->is_forked;
-	for (size_t i = 0; i < s->told_n; i++)
-		s->has_histories |= (s->told[i].holders & nodes) == 0;
-	if (s->has_histories)
-		s->told_n = 0;
 }
 
 void check_replicas_equal(struct sim *s)
@@ -159,7 +147,7 @@ void check_replicas_equal(struct sim *s)
 	for (uint32_t i = 0; i < s->n && !s->has_failed; i++) {
 		const struct vpfile *f = &s->node[i].pfile;
 
-		if (f->n != a->n || f->deletes != a->deletes || f->is_altered != a->is_altered ||
+		if (f->n != a->n || f->is_altered != a->is_altered ||
 		    memcmp(f->commit, a->commit, (a->n + 1) * sizeof(a->commit[0])) != 0)
 			sim_fail(s, "I6 (equal)", "nodes 0 and %u hold different files: %u and %u",
 				 i, a->n, f->n);
@@ -261,7 +249,7 @@ static bool vreplica_is_given_up(const struct sim *s, const struct vengine *e)
 		if (!core_node_is_active(e->core, pnn_of(i)))
 			return false;
 	return s->is_healing && vloss_is_excused(s) && vreplica_info(e, &info) && info.is_lost &&
-	       (s->seed % 2 == 0 || s->has_older || info.content.is_damaged);
+	       (s->seed % 2 == 0 || info.content.is_damaged);
 }
 
 static void vcommitter_begin(struct sim *s, struct vcommitter *c)
@@ -347,27 +335,8 @@ static void told_add(struct sim *s, const struct vengine *e, struct vtold t)
 		s->told[s->told_n++] = t;
 }
 
-/* An older release commits to a replica that lacks an absent node's floor. A later cold start may go back to that floor,
- * whether or not a client was told of it: doc/upgrades.md, "To 0.3 or earlier". From then on, even without a cold start,
- * commits only have to stay on some disk: check_stored(). */
-static bool older_passes_floor(const struct sim *s, const struct vengine *e)
-{
-	for (uint32_t i = 0; i < s->n && sim_is_older(s, e->boot_id); i++)
-		if ((e->nodes & 1U << i) == 0 &&
-		    !version_descends(s, e->node->pfile.version,
-				      version_of_floor(s, &s->node[i].pdisk.floors)))
-			return true;
-	return false;
-}
-
 void vcommit_stored(struct sim *s, const struct vengine *e, uint32_t commit, uint32_t n)
 {
-	if (!s->has_histories && older_passes_floor(s, e)) {
-		s->has_histories = true;
-		s->told_n = 0;
-	}
-	if (s->has_older)
-		return;
 	told_add(s, e, (struct vtold){ commit, n, e->generation, e->activated_at, true, 0 });
 	for (uint32_t i = 0; i < s->n; i++) {
 		struct vengine *other = s->node[i].engine;

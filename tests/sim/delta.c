@@ -44,8 +44,6 @@ int vdelta_input(struct sim *s, struct vconn *c, int from, size_t len)
 	bool may_fail;
 	int rc;
 
-	if (sim_is_older(s, e->boot_id))
-		sim_fail(s, "delta", "node %u sends DELTA to an older release", peer);
 	if (packet_decode(slice_of(c->pipe[from].p, len), &p) != 0)
 		return -1;
 	/* The sender has not, so it was long on its way. Any later difference may refer to one of these slots. */

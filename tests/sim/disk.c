@@ -156,27 +156,8 @@ static void vdisk_forget(struct sim *s, const struct vnode *n)
 			s->told_n = 0;
 }
 
-/* A release without floors does not report its node's table. If no other node has one, nothing shows that commits
- * have vanished with their last replica: doc/design/protocol.md, "Beside older releases". Those that a disk still has
- * count. */
-static void acknowledged_forget_unreported(struct sim *s)
-{
-	size_t kept = 0;
-
-	for (const struct vnode *n = s->node; n < s->node + s->n; n++)
-		if (n->pdisk.floors.len > 0 &&
-		    (n->engine == NULL || !sim_is_older(s, n->engine->boot_id)))
-			return;
-	for (const struct vtold *t = s->told; t < s->told + s->told_n; t++)
-		if (!t->is_done || !s->was_told[t->commit % SIM_COMMITS] ||
-		    s->is_stored[t->commit % SIM_COMMITS])
-			s->told[kept++] = *t;
-	s->told_n = kept;
-}
-
 void vdisk_check_tables(struct sim *s)
 {
-	acknowledged_forget_unreported(s);
 	if (s->has_put_back && s->was_lock_local) {
 		s->told_n = 0;
 		s->has_histories = true;
@@ -300,7 +281,7 @@ static void vdisk_on_next(struct sim *s, void *object, void *data, uint64_t numb
 		vdisk_damage(s, n);
 		break;
 	case 5:
-		n->pfile.is_altered |= n->pfile.n > 0 && !s->has_older;
+		n->pfile.is_altered |= n->pfile.n > 0;
 		break;
 	default:
 		vdisk_take_over(s, n);

@@ -183,8 +183,6 @@ static struct core *vengine_core_new(struct vengine *e)
 	config->round_ms = s->seed % 3 == 1 ? 40 : s->seed % 3 == 2 ? 2 : 0;
 	config->share_modes_db_id = jenkins_db_id("db0.tdb");
 	config->probe_bytes = SIM_MTU_BYTES;
-	/* Some nodes, some of the time, decide commits as release 0.2 does */
-	config->protocol = sim_is_older(s, e->boot_id) ? 8 : 0;
 	config->part_bytes = s->seed % 7 == 3 ? 50 : 0;
 	config->delta = vdelta_limits(s);
 	config->nodes = s->n;
@@ -195,11 +193,8 @@ static struct core *vengine_core_new(struct vengine *e)
 		core_node_listed(core, pnn_of(i), true);
 		core_node_kept_off(core, pnn_of(i), s->node[i].is_kept_off);
 	}
-	if (config->protocol == 0) {
-		(void)core_floors_found(core, slice_of(n->pdisk.floors.bytes, n->pdisk.floors.len));
-		(void)core_members_found(core,
-					 slice_of(n->pdisk.members.bytes, n->pdisk.members.len));
-	}
+	(void)core_floors_found(core, slice_of(n->pdisk.floors.bytes, n->pdisk.floors.len));
+	(void)core_members_found(core, slice_of(n->pdisk.members.bytes, n->pdisk.members.len));
 	core_accept_losses(core, s->accepts_losses);
 	free(config);
 	return core;

@@ -196,8 +196,6 @@ void vwitness_answer(struct sim *s, struct vengine *e, enum vlock_request what)
 		*t = e->replica.witnessing;
 		a.result = s->is_witness_full || vwitness_strikes(s) ? CORE_WITNESS_FULL
 								     : CORE_WITNESS_DONE;
-		if (t->len > 0 && s->witness_kind == VWITNESS_GOOD && !s->was_lock_local)
-			s->has_mixed = false; /* the upgrade is over */
 	}
 	if (a.result == CORE_WITNESS_FULL || (what == VLOCK_READ && vwitness_strikes(s)))
 		t->len = 0;
@@ -274,7 +272,7 @@ static bool vloss_lacks_table(const struct sim *s)
 	for (uint32_t i = 0; i < s->n; i++)
 		if (s->node[i].pdisk.floors.len == 0)
 			return true;
-	return s->has_older;
+	return false;
 }
 
 /* Also then, check_database_waits() objects if an active node has every commit */
@@ -311,8 +309,8 @@ bool vfloors_are_awaited(const struct vengine *e)
 
 bool vfloors_await_kept_out(struct sim *s)
 {
-	if (s->witness_kind == VWITNESS_GOOD && s->witness.len > 0 && !s->has_older &&
-	    !s->was_lock_local && !s->was_table_unsaved)
+	if (s->witness_kind == VWITNESS_GOOD && s->witness.len > 0 && !s->was_lock_local &&
+	    !s->was_table_unsaved)
 		return false;
 	for (uint32_t i = 0; i < s->n; i++) {
 		const struct vengine *e = s->node[i].engine;

@@ -46,7 +46,6 @@ void check_pushed(struct sim *s, struct vengine *e, struct vpushed pushed[SIM_FI
 	}
 }
 
-/* Simulated older nodes run today's code, so what is checked is that they are not asked. */
 void check_copy(struct vengine *e, uint32_t db, uint32_t key)
 {
 	const uint32_t flags = vrecord_of(e, db, key)->header.flags;
@@ -55,10 +54,6 @@ void check_copy(struct vengine *e, uint32_t db, uint32_t key)
 		return;
 	if ((flags & (RECORD_IS_PERSISTENT | RECORD_IN_PROGRESS)) != 0)
 		sim_fail(e->sim, "push", "node %u has borrowed db %u key %u, which is pushed",
-			 e->node->pnn, db, key);
-	if ((db_get(e->core, e->file.db[db].db_id)->flags & DB_READONLY) == 0 &&
-	    !view_active_speak(e->core, PROTOCOL_LEND))
-		sim_fail(e->sim, "push", "node %u has borrowed db %u key %u beside an older node",
 			 e->node->pnn, db, key);
 }
 

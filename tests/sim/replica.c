@@ -15,7 +15,7 @@
 struct vwrite {
 	uint64_t ticket; /* or cookie */
 	uint32_t generation, tag, commit, n;
-	bool is_stamp, is_transfer, is_whole, deletes, keeps;
+	bool is_stamp, is_transfer, is_whole, keeps;
 	int rc;
 };
 
@@ -199,7 +199,7 @@ bool vreplica_fits(void *world, uint32_t db_id, size_t records_bytes)
 	struct vengine *e = world;
 
 	(void)db_id, (void)records_bytes;
-	return e->boot_id / 2 % 2 == 0 && !sim_is_older(e->sim, e->boot_id);
+	return e->boot_id / 2 % 2 == 0;
 }
 
 bool vreplica_passes(void *world, uint32_t db_id, struct slice records)
@@ -281,7 +281,6 @@ static void vreplica_on_apply(struct sim *s, void *object, void *data, uint64_t 
 				 e->node->pnn, w->commit, w->n, f->n);
 		f->commit[(f->n + 1) % SIM_COMMITS] = 0; /* skipped by one of the whole */
 		f->n = w->n;
-		f->deletes = w->deletes + (w->is_whole ? 0 : f->deletes);
 		f->commit[f->n % SIM_COMMITS] = w->commit;
 	}
 	if (w->generation < f->generation && !s->has_changed_disks)
@@ -306,7 +305,6 @@ void vreplica_apply(void *world, uint32_t db_id, uint64_t ticket, const struct c
 			    .generation = change->generation,
 			    .tag = change->tag,
 			    .is_whole = change->is_whole,
-			    .deletes = change->deletes,
 			    .keeps = e->replica.is_to_be_kept };
 
 	(void)db_id;
@@ -321,7 +319,6 @@ struct vtransfer {
 	uint64_t cookie;
 	uint32_t to;
 	size_t at; /* sent so far */
-	bool is_paced;
 	struct vpfile file;
 };
 
@@ -339,7 +336,7 @@ static void vtransfer_later(struct sim *s, struct vengine *e, const struct vtran
 /* A part follows when the one before was taken */
 static bool vtransfer_waits(const struct vengine *e, const struct vtransfer *t)
 {
-	return t->is_paced && t->at > 0 && core_transfer_is_wanted(e->core, t->cookie) &&
+	return t->at > 0 && core_transfer_is_wanted(e->core, t->cookie) &&
 	       (e->replica.taken[t->to].cookie != t->cookie ||
 		e->replica.taken[t->to].bytes < t->at);
 }
@@ -389,10 +386,10 @@ static void vreplica_on_read(struct sim *s, void *object, void *data, uint64_t n
 	vtransfer_later(s, e, t, sim_delay(s, s->store_us), vreplica_on_part);
 }
 
-void vreplica_send(void *world, uint32_t db_id, struct pnn to, uint64_t cookie, bool is_paced)
+void vreplica_send(void *world, uint32_t db_id, struct pnn to, uint64_t cookie)
 {
 	struct vengine *e = world, *other = e->sim->node[to.v].engine;
-	struct vtransfer t = { .cookie = cookie, .to = to.v, .is_paced = is_paced };
+	struct vtransfer t = { .cookie = cookie, .to = to.v };
 
 	if (other != NULL && other->is_running) {
 		other->replica.awaits = true;

@@ -20,7 +20,6 @@ struct vpfile {
 	/* A record has changed behind the daemon's back, and only its checksum shows it */
 	bool is_altered;
 	bool is_stamped;  /* its generation has settled a commit, and stored nothing since */
-	uint32_t deletes; /* of its commits, so many have removed deleted records */
 	uint32_t version; /* in struct sim */
 	uint32_t generation, tag, n;  /* n: CTDB's sequence number */
 	uint32_t commit[SIM_COMMITS]; /* in the order of the sequence number, from 1 */
@@ -74,7 +73,7 @@ bool vreplica_passes(void *world, uint32_t db_id, struct slice records);
 void vreplica_check(void *world, uint32_t db_id, uint64_t ticket, struct slice records,
 		    bool is_lost);
 void vreplica_apply(void *world, uint32_t db_id, uint64_t ticket, const struct core_change *change);
-void vreplica_send(void *world, uint32_t db_id, struct pnn to, uint64_t cookie, bool is_paced);
+void vreplica_send(void *world, uint32_t db_id, struct pnn to, uint64_t cookie);
 void vreplica_taken(void *world, uint32_t db_id, struct pnn to, uint64_t cookie, uint64_t bytes);
 bool vreplica_prepare(void *world, uint32_t db_id, uint64_t cookie, struct slice part);
 void vreplica_receive(void *world, uint32_t db_id, uint64_t cookie, struct slice part,

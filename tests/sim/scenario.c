@@ -112,7 +112,6 @@ int sim_run(struct sim *s, uint64_t seed, const struct sim_options *options)
 	random_seed(&s->delays, seed ^ 0xDE1A7);
 	s->is_late = random_next(&s->delays) % 4 == 0;
 	s->has_pushes = random_next(&s->pushes) % 3 == 0;
-	s->has_older = seed % 5 == 2;
 	s->has_long_sweeps = seed % 4 == 0;
 	s->has_detaches = random_next(&s->detaches) % 4 == 3;
 	s->has_traverses = random_next(&s->traverses) % 3 == 0;

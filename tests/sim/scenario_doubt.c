@@ -113,8 +113,7 @@ void sim_outlast_doubt(struct sim *s)
 
 	sim_hurry(s);
 	sim_run_until(s, s->now_us + SIM_SLOW_WRITE_US, sim_is_never);
-	if (s->has_failed || !sim_is_whole(s) ||
-	    !view_active_speak(s->node[0].engine->core, PROTOCOL_DEPUTY))
+	if (s->has_failed || !sim_is_whole(s))
 		return;
 	s->is_orderly = false;
 	s->doubted = &s->node[sim_below(s, s->n)];

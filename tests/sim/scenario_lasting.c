@@ -235,7 +235,7 @@ static void sim_start_with_odd(struct sim *s)
 	commits = s->next_commit;
 	for (uint32_t i = 0; i < s->n; i++)
 		s->node[i].is_wanted = true;
-	if (s->seed % 4 == 0 && !s->has_older) { /* at first, someone else holds the shared lock */
+	if (s->seed % 4 == 0) { /* at first, someone else holds the shared lock */
 		s->is_lock_alien = true;
 		if (sim_run_until(s, s->now_us + 6000ULL * s->timeout_ms, sim_wanted_serve))
 			sim_fail(s, "odd leader", "node %u admits nodes with another lock file",
@@ -336,8 +336,8 @@ void sim_outlast_rest(struct sim *s)
 	s->is_quiet = true;
 	if (!s->has_failed && s->has_server_down && s->engines_n < SIM_WRITERS / 2)
 		sim_outlast_server(s);
-	if (!s->has_failed && s->n > 1 && !s->has_older && !s->is_rolling &&
-	    s->engines_n < SIM_WRITERS / 2 && random_next(&s->floors) % 3 == 0)
+	if (!s->has_failed && s->n > 1 && !s->is_rolling && s->engines_n < SIM_WRITERS / 2 &&
+	    random_next(&s->floors) % 3 == 0)
 		sim_take_turns(s);
 	/* who is kept out for good is started again and again here */
 	if (!s->has_failed && s->has_odd_lock && s->engines_n < SIM_WRITERS / 2)

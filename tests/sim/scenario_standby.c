@@ -59,7 +59,7 @@ static void sim_commit_again(struct sim *s, const struct vnode *n)
 {
 	const uint32_t generation = n->pfile.generation;
 
-	if (s->witness_kind != VWITNESS_GOOD || s->has_older || s->was_lock_local)
+	if (s->witness_kind != VWITNESS_GOOD || s->was_lock_local)
 		return;
 	sim_commit_on(s, n);
 	if (!sim_run_until(s, s->now_us + 2000000 + 1000ULL * s->timeout_ms,

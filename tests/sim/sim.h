@@ -145,7 +145,6 @@ struct sim {
 	bool has_hangs; /* engines of two nodes stand still, and little else happens */
 	bool has_long_sweeps;
 	bool has_losses;  /* clients find no room for their records now and then */
-	bool has_older;	  /* some engines stand in for an older release */
 	bool has_pushes;  /* clients have records pushed to all nodes now and then */
 	bool has_readers; /* databases in read-only mode, and clients that only read */
 	bool has_traverses;
@@ -233,7 +232,6 @@ struct sim {
 	/* generations */
 	struct vgeneration *generations;
 	size_t generations_n, generations_size;
-	uint32_t last_nodes; /* set of the nodes in the one that began last */
 
 	/* floors */
 	enum vwitness_kind witness_kind;
@@ -251,7 +249,6 @@ struct sim {
 	uint32_t losses_accepted;
 	bool accepts_losses;  /* the option accept_loss */
 	bool has_put_back;    /* some disk, to a snapshot */
-	bool has_mixed;	      /* a generation has had an engine of an older release */
 	bool has_overruled;   /* an admin has given a command for that */
 	bool has_rolled_back; /* ... or restored a backup, and it has had effect */
 	bool has_histories;   /* nodes may serve without knowing of each other: see commit.c */
@@ -293,11 +290,6 @@ static inline bool sim_blocks_by_size(const struct sim *s)
 static inline bool sim_has_deltas(const struct sim *s)
 {
 	return s->seed % 3 == 2;
-}
-
-static inline bool sim_is_older(const struct sim *s, uint64_t boot_id)
-{
-	return s->has_older && boot_id % 3 == 0;
 }
 
 #endif

@@ -77,7 +77,7 @@ static bool vpfile_has_every_commit(const struct sim *s, const struct vpfile *f)
 
 void check_database_waits(struct sim *s, struct vengine *e)
 {
-	if (e->replica.waiting_generation == core_generation(e->core) || s->has_older)
+	if (e->replica.waiting_generation == core_generation(e->core))
 		return;
 	e->replica.waiting_generation = core_generation(e->core);
 	for (uint32_t i = 0; i < s->n; i++) {

@@ -73,7 +73,7 @@ static void check_void_of(struct sim *s, const struct vengine *e, uint32_t db, u
 		const struct vrecord *r;
 
 		if (v == NULL || !vengine_can_write(v) || v->generation != e->generation ||
-		    peer == NULL || peer->boot_id != v->boot_id || peer->protocol < PROTOCOL_VOID)
+		    peer == NULL || peer->boot_id != v->boot_id)
 			continue;
 		/* A record that has vanished begins again beside a node in doubt, with no trace of its past */
 		if (peer->is_shunned && s->was_lost[db][key])

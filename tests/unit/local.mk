@@ -144,6 +144,7 @@ core_tests += tests/unit/daemon/core/test_supervise
 core_tests += tests/unit/daemon/core/test_traverse
 core_tests += tests/unit/daemon/core/test_turn
 core_tests += tests/unit/daemon/core/test_vacuum
+core_tests += tests/unit/daemon/core/test_version
 core_tests += tests/unit/daemon/core/test_void
 core_tests += tests/unit/daemon/core/test_wipe
 check_LIBRARIES += libcore_world.a

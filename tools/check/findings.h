@@ -3,6 +3,7 @@
 #ifndef COTDB_CHECK_FINDINGS_H
 #define COTDB_CHECK_FINDINGS_H
 
+#include "daemon/common/options.h"
 #include "lib/cib/cib.h"
 
 /* The daemon's rules come first, so each has the number of its enum cib_refusal */

@@ -48,7 +48,6 @@ struct db {
 	bool is_wipe_untold; /* wiped on this node, whose client still waits for the other nodes */
 	uint32_t wiped_generation; /* records with an rsn from an earlier generation do not count */
 	bool is_swept;		   /* by this node, in this generation */
-	bool may_copy;		   /* a call of this node has had core_call.may_copy */
 	struct core_db_count count;
 	struct core_db_times times;
 	struct hot_table *hot;	    /* of records/; NULL: no record has arrived yet */

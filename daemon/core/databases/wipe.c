@@ -34,8 +34,7 @@
 #include <errno.h>
 #include "db.h"
 
-#define WIPE_PROTOCOL 4 /* the first that knows WIPE */
-#define FREEZE_MS     3000
+#define FREEZE_MS 3000
 
 static const struct fsm_state wipe_states[] = {
 	[WIPE_NONE] = { "none", FSM_TO(WIPE_WATCHED) | FSM_TO(WIPE_FREEZING) },
@@ -72,8 +71,6 @@ int core_wipe(struct core *c, uint32_t db_id)
 		return -ENOENT;
 	if (db_is_replicated(db))
 		return -EINVAL;
-	if (!view_speaks(c, WIPE_PROTOCOL))
-		return -EOPNOTSUPP;
 	if (!ballot_may_begin(c))
 		return -EAGAIN;
 	/* A node that is kept out for its version does not follow into a new view without a change of the

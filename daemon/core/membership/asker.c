@@ -7,14 +7,11 @@
  *
  * One member asks, so that a node is not fenced twice. Pacemaker may be stopped under a daemon that goes on, as for an
  * upgrade; such a member has neither a fencer nor a current configuration. It multicasts FENCER to say so, at each change
- * and before each STATE, and is passed over. Members of older releases do not say it, and ask only when it is their turn
- * by the old rule.
+ * and before each STATE, and is passed over.
  */
 #include <errno.h>
 #include <stdio.h>
 #include "membership.h"
-
-#define FENCER_PROTOCOL 8 /* the first version with FENCER */
 
 const struct veto_row *asker_veto(const struct core *c, struct pnn pnn)
 {
@@ -50,8 +47,7 @@ bool asker_text(const struct core *c, struct pnn pnn, char *text, size_t size)
 
 static bool member_can_stand_in(const struct member *m)
 {
-	return m->is_compatible && m->protocol_max >= FENCER_PROTOCOL && !m->lacks_fencer &&
-	       m->kept_out != REASON_EVICTED;
+	return m->is_compatible && !m->lacks_fencer && m->kept_out != REASON_EVICTED;
 }
 
 bool asker_is_self(const struct core *c)

@@ -138,7 +138,7 @@ void known_settle(struct core *c)
 	for (size_t i = 0; i < v->n; i++) {
 		const struct member *m = &v->member[i];
 
-		if (!m->is_compatible)
+		if (!m->is_readable)
 			continue; /* it has sent nothing that we can read */
 		active = m->active_generation > active ? m->active_generation : active;
 		newest = m->last_generation > newest ? m->last_generation : newest;
@@ -168,7 +168,7 @@ bool known_is_evicted(const struct core *c, const struct member *m)
 		const struct member *o = &v->member[i];
 
 		/* an active member of another version has sent a list that we cannot read */
-		if (o->is_compatible &&
+		if (o->is_readable &&
 		    (newest == NULL || o->active_generation > newest->active_generation))
 			newest = o;
 	}

@@ -38,22 +38,9 @@
  * those that lack one another the leader keeps out the one that lacks most, of equals the highest
  * pnn, until all that are left have each other: the rule for active members. If it is to go itself,
  * the next one leads.
- *
- * A node with encrypt=true gets no link to one of a release that cannot encrypt. As joiner it knows
- * that at once. It reports such joiners, too, although the others may need no links to joiners
- * while such a release is here.
  */
 #include <stdio.h>
 #include "membership.h"
-
-#define LINKS_PROTOCOL	3 /* the first that knows LINKS */
-#define MUTUAL_PROTOCOL 6 /* ... that joiners need each other, and reports those it lacks */
-
-/* All or none: a member that does not know LINKS can neither report nor judge */
-static bool link_is_spoken(const struct core *c)
-{
-	return view_speaks(c, LINKS_PROTOCOL);
-}
 
 static uint64_t link_interval_ms(const struct core *c)
 {
@@ -92,22 +79,6 @@ void link_activate(struct core *c)
 
 /* ---- joiners ---- */
 
-/* Whether joiners need links to each other, too: all have to report them. One that is alone has
- * nothing to report. */
-static bool link_is_mutual(const struct core *c)
-{
-	return c->view->n > 1 && view_speaks(c, MUTUAL_PROTOCOL);
-}
-
-/* This node encrypts, and that one's release cannot */
-static bool link_is_refused(const struct core *c, struct pnn pnn)
-{
-	const struct member *m = view_member(c, pnn);
-
-	return c->config.encrypts && m != NULL && m->has_state &&
-	       m->protocol_max < PROTOCOL_ENCRYPT;
-}
-
 /* By a joiner: those that were active, and all others that may come in; later those that did */
 static bool link_is_needed(const struct core *c, const struct member *m)
 {
@@ -115,8 +86,7 @@ static bool link_is_needed(const struct core *c, const struct member *m)
 		return false;
 	if (c->view->plan_generation != 0)
 		return m->is_planned;
-	return !m->is_joiner || ((link_is_mutual(c) || link_is_refused(c, m->pnn)) &&
-				 (m->kept_out == REASON_NONE || m->kept_out == REASON_NO_LINK));
+	return !m->is_joiner || m->kept_out == REASON_NONE || m->kept_out == REASON_NO_LINK;
 }
 
 /* The members that this node needs and has no link to; since when the last of them that may get one */
@@ -131,7 +101,7 @@ static uint64_t link_missing(struct core *c, struct node_set *cut)
 		if (!link_is_needed(c, m) || probe_has_passed(c, n))
 			continue;
 		node_set_add(cut, m->pnn);
-		if (n->moved_ms > since_ms && !link_is_refused(c, m->pnn))
+		if (n->moved_ms > since_ms)
 			since_ms = n->moved_ms;
 	}
 	return since_ms;
@@ -146,7 +116,7 @@ void link_tell(struct core *c)
 	const struct member *self = view_member(c, c->self);
 
 	if (c->view->fsm.state != CORE_VIEW_GATED || c->view->has_told_links || self == NULL ||
-	    c->view->n == 1 || !self->is_joiner || !link_is_spoken(c))
+	    c->view->n == 1 || !self->is_joiner)
 		return;
 	since_ms = link_missing(c, &cut);
 	if (since_ms > c->view->gated_ms)
@@ -208,16 +178,11 @@ static void link_joiner_told(struct core *c, struct member *from)
 	view_lead(c);
 }
 
-static bool joiner_lacks(const struct core *c, const struct member *m, struct pnn pnn)
-{
-	return node_set_has(&m->cut, pnn) || (node_is_self(c, m->pnn) && link_is_refused(c, pnn));
-}
-
-static bool joiners_lack_link(const struct core *c, const struct member *a, const struct member *b)
+static bool joiners_lack_link(const struct member *a, const struct member *b)
 {
 	return a != b && a->is_joiner && b->is_joiner && a->kept_out == REASON_NONE &&
 	       b->kept_out == REASON_NONE &&
-	       (joiner_lacks(c, a, b->pnn) || joiner_lacks(c, b, a->pnn));
+	       (node_set_has(&a->cut, b->pnn) || node_set_has(&b->cut, a->pnn));
 }
 
 /* The next joiner to keep out; NULL: all that are left have links to each other */
@@ -230,7 +195,7 @@ static struct member *joiner_without_links(const struct core *c)
 		size_t n = 0;
 
 		for (size_t k = 0; k < c->view->n; k++)
-			n += joiners_lack_link(c, &c->view->member[i], &c->view->member[k]);
+			n += joiners_lack_link(&c->view->member[i], &c->view->member[k]);
 		if (n < most)
 			continue;
 		out = &c->view->member[i];
@@ -258,16 +223,15 @@ bool gate_link(struct core *c)
 {
 	struct view *v = c->view;
 	uint64_t now = core_now(c);
-	bool has_active = false, is_late;
+	bool is_late;
 	size_t missing = 0;
 	struct pnn who = PNN_UNKNOWN;
 
 	if (v->link_wait_ms == 0)
 		v->link_wait_ms = now;
 	is_late = now - v->link_wait_ms >= c->config.peer_timeout_ms / 2;
-	for (size_t i = 0; i < v->n; i++)
-		has_active |= v->member[i].is_compatible && !v->member[i].is_joiner;
-	for (size_t i = 0; i < v->n && (has_active ? link_is_spoken(c) : link_is_mutual(c)); i++) {
+	/* A joiner that is alone has nothing to report */
+	for (size_t i = 0; i < v->n && v->n > 1; i++) {
 		struct member *m = &v->member[i];
 
 		if (!m->is_joiner || m->has_told_links || m->kept_out != REASON_NONE)
@@ -292,12 +256,7 @@ bool gate_link(struct core *c)
 /* What an admin needs to look for */
 void link_text(struct core *c, const struct node *n, char *text, size_t size)
 {
-	if (link_is_refused(c, n->pnn))
-		snprintf(text, size,
-			 "update cotdb on %.100s, which cannot encrypt, or set encrypt=false here "
-			 "until then",
-			 node_name(c, n->pnn));
-	else if (n->is_connected && core_now(c) - n->session.echo_ms < link_interval_ms(c))
+	if (n->is_connected && core_now(c) - n->session.echo_ms < link_interval_ms(c))
 		snprintf(text, size, "the connection to %.100s is being tested",
 			 node_name(c, n->pnn));
 	else if (n->is_connected)
@@ -316,27 +275,19 @@ void gate_link_observe(struct core *c)
 	const struct member *self = view_member(c, c->self);
 	char text[256];
 
-	if (self != NULL && self->is_joiner && link_is_spoken(c))
+	if (self != NULL && self->is_joiner)
 		link_missing(c, &cut);
 	for (struct pnn i = { 0 }; pnn_is_valid(i); i.v++) {
 		if (!node_set_has(&cut, i))
 			continue;
 		link_text(c, c->node[i.v], text, sizeof(text));
 		gate_set(c, CORE_GATE_LINK, false,
-			 link_is_reason(c->membership->reason) ? c->membership->reason
-							       : REASON_LINK_PENDING,
+			 c->membership->reason == REASON_NO_LINK ? REASON_NO_LINK
+								 : REASON_LINK_PENDING,
 			 "%s", text);
 		return;
 	}
 	gate_set(c, CORE_GATE_LINK, true, REASON_NONE, "%s", "");
-}
-
-enum reason link_verdict(const struct core *c, enum reason why)
-{
-	for (size_t i = 0; i < c->view->n && why == REASON_NO_LINK; i++)
-		if (c->view->member[i].is_planned && link_is_refused(c, c->view->member[i].pnn))
-			return REASON_CANNOT_ENCRYPT;
-	return why;
 }
 
 /* ---- active members ---- */
@@ -397,13 +348,6 @@ static void link_judge(struct core *c)
 	view_restart(c, "a member is evicted");
 }
 
-/* For the other pairs of a faulty node. A release without ECHO takes each new connection for progress, so it may report
- * its pair only in return. */
-static uint64_t link_verdict_wait_ms(const struct core *c)
-{
-	return c->config.peer_timeout_ms / (view_speaks(c, PROTOCOL_ECHO) ? 2 : 1);
-}
-
 static void link_named(struct core *c, const struct member *from)
 {
 	const struct member *self = view_member(c, c->self);
@@ -420,7 +364,7 @@ static void link_named(struct core *c, const struct member *from)
 	if (member_cut_pairs(c, self) == 0)
 		v->due_ms = 0;
 	else if (v->due_ms == 0)
-		v->due_ms = core_now(c) + link_verdict_wait_ms(c);
+		v->due_ms = core_now(c) + c->config.peer_timeout_ms / 2;
 	v->has_told_due &= v->due_ms != 0;
 }
 
@@ -520,7 +464,7 @@ void link_tick(struct core *c)
 	if (v->plan_generation != 0 && self->kept_out == REASON_NO_LINK)
 		gate_link_observe(c);
 	if (v->fsm.state == CORE_VIEW_ACTIVE && self->is_planned && v->is_quorate &&
-	    view_has_one_ring(v) && link_is_spoken(c))
+	    view_has_one_ring(v))
 		link_report(c);
 }
 

@@ -2,7 +2,7 @@
 /*
  * mcast.c: the messages that members multicast over CPG, and the state machine's input from them.
  * CPG delivers them to all members in one order, so that all come to the same conclusions. Each
- * begins with u8 type and (FACT, ATTACH, COMMIT, DETACH, VOTE, WIPE, WIPE_VOTE, BEGIN and FENCER excepted,
+ * begins with u8 type and (FACT, ATTACH, DETACH, VOTE, WIPE, WIPE_VOTE, BEGIN and FENCER excepted,
  * which hold in any view) the u64 name of the view that it is about; one of another view is dropped by all alike.
  * STATE and RESTART name a view by its members, the others also by every member's STATE (view.c).
  *
@@ -14,22 +14,21 @@
  *                wiped) dbs; INCS: u32 n, n x (u32 pnn, u64 boot id)
  *   HELD         u64 dev, u64 ino: the sender holds the recovery lock; joiners, try it
  *   TRIED        u32 holder, u32 reason: NONE (refused, as it should be) or why to keep me out, u64 ino of
- *                the file that was tried (not of the first releases, which pass over it)
+ *                the file that was tried
  *   LOCK_FAILED  u32 reason: the sender cannot take the lock, or has stepped down; the next one may lead
  *   ACTIVATE     u32 generation, INCS, u32 n, n x (u32 pnn, u32 reason) kept out: the plan
  *   ACCEPT       u32 generation: the sender has the plan
  *   FACT         u32 pnn, u64 boot id, u8 kind
  *   ATTACH       u32 flags, text name
  *   RESTART      (nothing): begin this view anew
- *   COMMIT       u32 generation, u32 db, u64 id: the sender's commit happens (commit.c)
  *   DETACH       u32 generation, u32 db, u64 number: may it be closed? (detach.c)
  *   VOTE         u32 generation, u32 db, u32 asker, u64 number, u8 is free, text why not
  *   LINKS        u8 is due, u32 n, n x u32 pnn: the sender cannot exchange data with these (link.c)
- *   HISTORY      u64 round, u32 n, n x (u32 db, u8 has all, u32 pnn, u32 generation, u32 tag, u64 sequence
- *                number of what it awaits, u32 n, n x (u32 generation, u32 tag, u64 sequence number)) pasts:
+ *   HISTORY      u64 round, u32 n, n x (u32 db, u8 has all, 20 bytes that are no longer used,
+ *                u32 n, n x (u32 generation, u32 tag, u64 sequence number)) pasts:
  *                of the databases in the sender's STATE, which follows with that round; in several
  *                messages when they are many. The view's name is XORed with LATER_MARK.
- *   BEGIN        u64 LATER_MARK, u64 view (not before release 0.4): an admin opens the data gate
+ *   BEGIN        u64 LATER_MARK, u64 view: an admin opens the data gate
  *   FENCER       u64 LATER_MARK, u8: whether the sender reaches Pacemaker's fencer (asker.c)
  *   WIPE         as DETACH: is it to be wiped? (wipe.c)
  *   WIPE_VOTE    as VOTE
@@ -59,8 +58,8 @@ struct writer mcast_begin(struct core *c, enum mcast_type type, size_t size)
 	return w;
 }
 
-/* Members before protocol 6 take what they do not know for a message of the view that it names.
- * None has this name, so they drop it without a word. */
+/* A member takes a message that it does not know for one of the view that it names. No view has this name, so it drops
+ * such a message without a word. */
 #define LATER_MARK 0x686973746f727921ULL
 
 uint64_t mcast_view_name(const struct core *c, uint8_t type)
@@ -124,8 +123,7 @@ static int incarnations_read(struct cursor *m, struct incarnation **list, size_t
 	return 0;
 }
 
-/* The first counts for active members, the second for others. Older daemons take any of them for the
- * first. */
+/* The first counts for active members, the second for others */
 enum { STATE_LEADER = 1, STATE_OUTSIDE = 2 };
 
 void mcast_send_state(struct core *c)
@@ -140,8 +138,8 @@ void mcast_send_state(struct core *c)
 			   (c->membership->known_n + c->active.n + c->membership->started_n) * 12 +
 			   FACT_COUNT * 13 + parts_state_size(c));
 	writer_u64(&w, c->config.self.boot_id);
-	writer_u32(&w, CORE_PROTOCOL_MIN);
-	writer_u32(&w, c->config.protocol != 0 ? c->config.protocol : CORE_PROTOCOL_MAX);
+	writer_u32(&w, CORE_PROTOCOL_READABLE);
+	writer_u32(&w, CORE_PROTOCOL);
 	writer_u32(&w, c->membership->generation);
 	writer_u32(&w, c->active.generation);
 	writer_u8(
@@ -182,8 +180,9 @@ static int state_read_node(struct core *c, struct member *m, struct cursor *s)
 		return -EBADMSG;
 	memcpy(peer.key, key.p, CORE_KEY_SIZE);
 	peer.inc.boot_id = m->boot_id;
-	peer.can_encrypt = m->protocol_max >= PROTOCOL_ENCRYPT;
 	memcpy(n->name, name, sizeof(n->name));
+	if (!m->is_compatible) /* it gets no connection */
+		return 0;
 	peer_state_in(c, m, &peer);
 	n->port = peer.port;
 	if (node_is_self(c, m->pnn))
@@ -251,11 +250,10 @@ int mcast_state_in(struct core *c, struct member *m, uint8_t type, struct cursor
 	m->is_leader = (is & STATE_LEADER) != 0;
 	m->is_outside = (is & STATE_OUTSIDE) != 0;
 	m->topology = topology < REASON_COUNT ? (enum reason)topology : REASON_TOPOLOGY;
-	m->protocol_max = max;
-	m->is_compatible = min <= CORE_PROTOCOL_MAX && max >= CORE_PROTOCOL_MIN;
+	version_read(m, min, max);
 	/* What another version has behind these is not for us to read: it is kept out */
-	if (m->is_compatible && (state_read_node(c, m, s) || state_read_known(c, m, s) ||
-				 state_read_facts(c, s) || parts_state_read(m, s) || cursor_end(s)))
+	if (m->is_readable && (state_read_node(c, m, s) || state_read_known(c, m, s) ||
+			       state_read_facts(c, s) || parts_state_read(m, s) || cursor_end(s)))
 		return -EBADMSG;
 	m->has_state = true;
 	if (node_is_self(c, m->pnn))
@@ -419,6 +417,11 @@ int mcast_activate_in(struct core *c, struct member *from, uint8_t type, struct 
 	if (c->view->fsm.state != CORE_VIEW_GATED || c->view->plan_generation != 0 ||
 	    generation <= c->membership->generation || generation <= c->active.generation)
 		return 0; /* the second of two */
+	/* It has taken the lead because the active members could not. It would have them fenced if they said nothing. */
+	if (!from->is_compatible) {
+		mcast_send_restart(c);
+		return 0;
+	}
 	in = core_alloc((n + 1) * sizeof(*in));
 	for (uint32_t i = 0; i < n; i++)
 		if (incarnation_read(s, &in[i]) || (m = view_member(c, in[i].pnn)) == NULL ||
@@ -444,6 +447,7 @@ bad:
 int mcast_lock_in(struct core *c, struct member *from, uint8_t type, struct cursor *s)
 {
 	uint32_t why;
+	uint64_t ino = 0;
 	struct pnn holder = c->view->candidate;
 
 	if (type == MCAST_HELD) {
@@ -451,7 +455,7 @@ int mcast_lock_in(struct core *c, struct member *from, uint8_t type, struct curs
 		uint64_t dev;
 
 		if (cursor_u64(s, &dev) || cursor_u64(s, &from->held_ino))
-			from->held_ino = 0;
+			return -EBADMSG;
 		/* A second round is for those that were refused in the first */
 		if (!node_is_self(c, from->pnn) && self != NULL && self->is_joiner &&
 		    (!self->has_tried || self->kept_out == REASON_NONE))
@@ -459,7 +463,7 @@ int mcast_lock_in(struct core *c, struct member *from, uint8_t type, struct curs
 		return 0;
 	}
 	if ((type == MCAST_TRIED && cursor_u32(s, &holder.v)) || cursor_u32(s, &why) ||
-	    why >= REASON_COUNT)
+	    why >= REASON_COUNT || (type == MCAST_TRIED && cursor_u64(s, &ino)))
 		return -EBADMSG;
 	if (type == MCAST_TRIED) {
 		/* Refused by a leader that has failed since, or got when it had let go: proves
@@ -475,8 +479,7 @@ int mcast_lock_in(struct core *c, struct member *from, uint8_t type, struct curs
 			mcast_send_restart(c);
 		from->has_tried = true;
 		from->kept_out = (enum reason)why;
-		if (cursor_u64(s, &from->lock_ino) != 0)
-			from->lock_ino = 0;
+		from->lock_ino = ino;
 	} else {
 		from->has_failed_lock = true;
 		core_log(c, why == STEP_DOWN_ASKED ? CORE_LOG_INFO : CORE_LOG_WARNING,
@@ -510,9 +513,9 @@ int mcast_begin_in(struct core *c, struct member *from, uint8_t type, struct cur
 	uint64_t mark, view;
 
 	(void)from, (void)type;
-	if (cursor_u64(s, &mark))
+	if (cursor_u64(s, &mark) || cursor_u64(s, &view))
 		return -EBADMSG;
-	c->view->may_begin |= cursor_u64(s, &view) != 0 || view == c->view->digest;
+	c->view->may_begin |= view == c->view->digest;
 	view_lead(c);
 	return 0;
 }

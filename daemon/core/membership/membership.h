@@ -23,7 +23,6 @@ struct db_told {
 	struct core_content content; /* of persistent and replicated ones */
 	const struct core_history
 	    *past; /* of that; in the member's pasts, NULL: it has sent none */
-	struct core_awaited awaited;
 	struct core_checksum checksum;
 	bool is_behind;
 	bool is_wiping; /* its file is frozen for a wipe */
@@ -33,7 +32,6 @@ struct db_told {
 struct past_told {
 	uint32_t db_id;
 	bool has_all;
-	struct core_awaited awaited;
 	struct core_history past;
 };
 
@@ -68,13 +66,13 @@ struct member {
 	struct held_commit *held; /* its HOLDING */
 	size_t held_n;
 	uint64_t held_round;
-	bool has_other_db; /* than the cluster has under this name or id: evicted (db.c) */
-	uint32_t protocol_max;
-	bool has_told_links; /* as joiner */
-	struct node_set cut; /* it cannot exchange data with these */
-	bool is_leader;	     /* of active_generation */
-	bool is_outside;     /* it was not in last_generation */
-	bool is_compatible;
+	bool has_other_db;    /* than the cluster has under this name or id: evicted (db.c) */
+	bool has_told_links;  /* as joiner */
+	struct node_set cut;  /* it cannot exchange data with these */
+	bool is_leader;	      /* of active_generation */
+	bool is_outside;      /* it was not in last_generation */
+	bool is_readable;     /* all of its STATE could be read */
+	bool is_compatible;   /* ... and it may share a generation with this node */
 	bool lacks_fencer;    /* as its last FENCER has said (asker.c) */
 	bool has_failed_lock; /* as leader of this view */
 	uint64_t lock_ino;    /* of the file that it tried; 0: not reported */
@@ -255,8 +253,7 @@ enum mcast_type {
 	MCAST_ATTACH,
 	MCAST_RESTART,
 	MCAST_ACCEPT,
-	MCAST_COMMIT,
-	MCAST_DETACH,
+	MCAST_DETACH = 11, /* 10 is no longer sent, and stays taken */
 	MCAST_VOTE,
 	MCAST_LINKS,
 	MCAST_WIPE,
@@ -296,16 +293,10 @@ static inline bool view_is_led_here(const struct core *c)
 }
 void view_free(struct core *c);
 
-/* speaks.c: who knows this version of the protocol */
-bool self_speaks(const struct core *c, uint32_t protocol);
-/* All members, but those that are kept out for their versions */
-bool view_speaks(const struct core *c, uint32_t protocol);
-bool plan_speaks(const struct core *c, uint32_t protocol); /* all that are in the plan */
-/* The highest version for which each of these two is true */
-uint32_t view_protocol(const struct view *v);
-uint32_t plan_protocol(const struct view *v);
-/* All members of the active generation, each of which finds the same */
-bool view_active_speak(const struct core *c, uint32_t protocol);
+/* version.c */
+void version_read(struct member *m, uint32_t lowest, uint32_t highest); /* from its STATE */
+/* Once the joiners are known. False: this node has retired, because a member's release is too old. */
+bool version_check(struct core *c);
 
 /* mcast.c: what members multicast */
 /* The type is in it. size: of the whole message at most, the byte of the type included. Lent until the next one */
@@ -403,8 +394,8 @@ void awaited_departed(const struct core *c, char *text, size_t size);
 
 /* peer.c */
 struct node *node_get(struct core *c, struct pnn pnn); /* makes it; NULL: no such number */
-/* Takes the address from a member's STATE, and completes peer */
-void peer_state_in(struct core *c, const struct member *m, struct core_peer *peer);
+/* Takes the address from a member's STATE */
+void peer_state_in(struct core *c, const struct member *m, const struct core_peer *peer);
 void peer_silent(struct core *c, struct node *n);
 void peers_resume(struct core *c); /* packets that were held (R1) are offered again */
 void peers_tick(struct core *c);
@@ -421,12 +412,6 @@ bool gate_link(struct core *c);
 void link_text(struct core *c, const struct node *n, char *text,
 	       size_t size); /* that there is none */
 void gate_link_observe(struct core *c);
-/* Of this joiner, which is kept out */
-enum reason link_verdict(const struct core *c, enum reason why);
-static inline bool link_is_reason(enum reason why)
-{
-	return why == REASON_NO_LINK || why == REASON_CANNOT_ENCRYPT;
-}
 void link_told(struct core *c, struct member *from, const struct node_set *cut, bool is_due);
 void link_up(struct core *c, struct node *n);
 void link_tell(struct core *c); /* a link may have become usable */
@@ -439,7 +424,7 @@ uint64_t link_deadline(const struct core *c);
 /* probe.c */
 void probe_send(struct core *c, struct node *n); /* unless one is under way */
 void probe_link_up(struct core *c, struct node *n);
-/* There is a connection, and large packets have passed it, as far as the peer's release can show that */
+/* There is a connection, and large packets have passed it */
 bool probe_has_passed(const struct core *c, const struct node *n);
 void probe_packet(struct core *c, struct pnn from, const struct packet *p);
 

@@ -19,14 +19,12 @@ struct node *node_get(struct core *c, struct pnn pnn)
 	return c->node[pnn.v];
 }
 
-void peer_state_in(struct core *c, const struct member *m, struct core_peer *peer)
+void peer_state_in(struct core *c, const struct member *m, const struct core_peer *peer)
 {
 	struct node *n = c->node[m->pnn.v];
 	bool has_moved = !node_is_self(c, m->pnn) && n->is_member && n->boot_id == m->boot_id &&
 			 strcmp(n->address, peer->address) != 0;
 
-	n->protocol_max = m->protocol_max;
-	peer->follows_links = m->protocol_max >= PROTOCOL_ADDRESS;
 	memcpy(n->address, peer->address, sizeof(n->address));
 	if (!has_moved)
 		return;

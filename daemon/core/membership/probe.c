@@ -10,25 +10,16 @@
  * The probe is an ECHO, which comes back whole as ECHOED: one answer proves both directions. A new connection carries
  * one at once, and counts for a joiner only when the answer is there. At most one is under way in a session, so they
  * do not pile up behind one that is stuck.
- *
- * An older release gets as many bytes in PROBEs, which leave in one write. That tests one direction.
  */
 #include <stdlib.h>
 #include "membership.h"
 
-#define PROBE_PROTOCOL 5 /* the first version with PROBE */
-
-static bool probe_is_echo(const struct core *c, const struct node *n)
-{
-	return c->config.probe_bytes > 0 && n->protocol_max >= PROTOCOL_ECHO;
-}
-
-static void probe_send_echo(struct core *c, struct node *n)
+void probe_send(struct core *c, struct node *n)
 {
 	struct packet echo = { .type = PACKET_ECHO };
 	uint8_t *padding;
 
-	if (n->session.awaits_echo)
+	if (n->session.awaits_echo || c->config.probe_bytes == 0)
 		return;
 	n->session.awaits_echo = true;
 	n->session.echo_ms = core_now(c);
@@ -38,33 +29,17 @@ static void probe_send_echo(struct core *c, struct node *n)
 	free(padding);
 }
 
-void probe_send(struct core *c, struct node *n)
-{
-	const struct packet probe = { .type = PACKET_PROBE };
-	struct session *s = &n->session;
-
-	if (probe_is_echo(c, n)) {
-		probe_send_echo(c, n);
-		return;
-	}
-	if (n->protocol_max < PROBE_PROTOCOL || s->acked_seq < s->probe_seq)
-		return;
-	for (uint32_t bytes = 0; bytes <= c->config.probe_bytes; bytes += CORE_PACKET_HEADER)
-		packet_send(c, n->pnn, &probe);
-	s->probe_seq = s->next_seq - 1;
-}
-
 void probe_link_up(struct core *c, struct node *n)
 {
 	n->session.has_echoed = false;
-	if (probe_is_echo(c, n))
-		probe_send_echo(c, n);
+	probe_send(c, n);
 }
 
 /* While this node holds back a packet for a later generation, it cannot read the answer behind it */
 bool probe_has_passed(const struct core *c, const struct node *n)
 {
-	return n->is_connected && (n->session.has_echoed || n->is_held || !probe_is_echo(c, n));
+	return n->is_connected &&
+	       (n->session.has_echoed || n->is_held || c->config.probe_bytes == 0);
 }
 
 void probe_packet(struct core *c, struct pnn from, const struct packet *p)

@@ -397,7 +397,7 @@ static enum reason reclock_error_of(enum core_reclock_result r)
 		[CORE_RECLOCK_ERROR] = REASON_LOCK_ERROR,
 		[CORE_RECLOCK_NOT_EMPTY] = REASON_LOCK_NOT_EMPTY,
 		[CORE_RECLOCK_TIMEOUT] = REASON_LOCK_HUNG,
-		[CORE_RECLOCK_DOWN] = REASON_LOCK_HUNG, /* release 0.1 would drop a new reason */
+		[CORE_RECLOCK_DOWN] = REASON_LOCK_HUNG,
 	};
 
 	return error[r];

@@ -10,9 +10,8 @@
  */
 #include "membership.h"
 
-#define PAUSE_TIMEOUTS	   12 /* of lock_timeout */
-#define PAUSE_DOUBLINGS	   4
-#define STEP_DOWN_PROTOCOL 6 /* an older leader activates no view without the lock */
+#define PAUSE_TIMEOUTS	12 /* of lock_timeout */
+#define PAUSE_DOUBLINGS 4
 
 /* Why this node cannot step down, or NULL */
 static const char *step_down_obstacle(const struct core *c)
@@ -22,8 +21,6 @@ static const char *step_down_obstacle(const struct core *c)
 		return "it does not lead an active generation";
 	if (c->active.n < 2)
 		return "no other node is active";
-	if (!view_speaks(c, STEP_DOWN_PROTOCOL))
-		return "a node of release 0.1 is in the cluster";
 	if (!reclock_is_spared(c))
 		return "with allow_unfenced this needs a majority of active nodes";
 	return NULL;
@@ -87,7 +84,7 @@ bool step_down_declines(struct core *c)
 	enum reason why = c->membership->reclock.declined;
 
 	if (why == REASON_NONE || !step_down_lasts(c) || !reclock_is_spared(c) ||
-	    !view_speaks(c, STEP_DOWN_PROTOCOL) || !reclock_may_another(c, why))
+	    !reclock_may_another(c, why))
 		return false;
 	reclock_give_up(c, why);
 	return true;

@@ -292,6 +292,8 @@ static void view_plan(struct core *c)
 
 	for (size_t i = 0; i < v->n; i++)
 		v->member[i].is_joiner = !member_was_active(c, &v->member[i]);
+	if (!version_check(c))
+		return;
 	for (size_t i = 0; i < v->n; i++) {
 		struct member *m = &v->member[i];
 
@@ -421,7 +423,7 @@ static void view_activate(struct core *c)
 	 * time, or all begin again */
 	v->is_lock_failed_sent = false;
 	if (!self->is_planned) {
-		c->membership->reason = link_verdict(c, admission_verdict(c, self->kept_out));
+		c->membership->reason = admission_verdict(c, self->kept_out);
 		core_log(c, CORE_LOG_ERROR,
 			 "this node is not admitted: %s%s%s | leader=%s generation=%u",
 			 reason_row(c->membership->reason)->text,
@@ -433,12 +435,8 @@ static void view_activate(struct core *c)
 	if (!c->is_active || core_now(c) >= v->settle_ms)
 		v->serving_ms = core_now(c);
 	view_forget(c);
-	for (size_t i = 0; i < n; i++) {
-		const struct member *m = view_member(c, in[i].pnn);
-
+	for (size_t i = 0; i < n; i++)
 		c->node[in[i].pnn.v]->is_active = true;
-		c->node[in[i].pnn.v]->protocol = m != NULL ? m->protocol_max : 0;
-	}
 	free(c->active.inc);
 	c->active.inc = core_alloc(n * sizeof(*in));
 	memcpy(c->active.inc, in, n * sizeof(*in));
@@ -464,7 +462,7 @@ static void view_activate(struct core *c)
 	link_activate(c);
 	reclock_activate(c);
 	slot_assign(c);
-	c->membership->has_deputies = n >= 3 && view_active_speak(c, PROTOCOL_DEPUTY);
+	c->membership->has_deputies = n >= 3;
 	c->count.last_recovery_start_ms = self->is_joiner ? v->gather_ms : v->begin_ms;
 	progress_active(c);
 	if (!parts_activate(c))

@@ -31,9 +31,6 @@
  * kept: their owner lives, and has all that is in them and more. Locations are found anew by the
  * sweeps of the generation without this node (R6), orphans have been adopted.
  *
- * A member whose protocol does not know DRAIN yet is not asked, and gets its share: as good as it
- * can be while the daemons of a cluster are renewed one after the other.
- *
  * Staying, clients go on, and get back what they ask for. The passes go on, too, with rests.
  *
  * A node that is short of room wants to leave, but not as the last one. It announces that to all

@@ -5,8 +5,6 @@
  */
 #include "drain.h"
 
-#define DRAIN_PROTOCOL 3 /* the first version with DRAIN */
-
 /* ---- what a member answers to ---- */
 
 uint64_t drain_handoffs(const struct core *c)
@@ -90,15 +88,7 @@ void drain_ask(struct core *c)
 	p.ticket = ++d->ticket;
 	d->has_asked = true;
 	d->asked_handoffs = drain_handoffs(c);
-	node_set_clear(&d->awaited);
-	for (size_t i = 0; i < c->active.n; i++) {
-		struct pnn pnn = c->active.inc[i].pnn;
-
-		if (node_is_self(c, pnn) || c->node[pnn.v]->protocol < DRAIN_PROTOCOL)
-			continue;
-		node_set_add(&d->awaited, pnn);
-		packet_send(c, pnn, &p);
-	}
+	packet_ask_others(c, &p, &d->awaited);
 }
 
 static void drain_answered(struct core *c, struct pnn from, const struct packet *p)

@@ -450,8 +450,6 @@ void record_take_packet(struct core *c, struct pnn from, const struct packet *p)
 		break;
 	case PACKET_GRANT:
 		h.flags = p->flags;
-		if (c->node[from.v]->protocol < PROTOCOL_DEPUTY) /* it may have dropped this flag */
-			h.flags |= RECORD_MIGRATED_WITH_DATA;
 		c->count.handoffs_in++;
 		db = db_get(c, p->db_id);
 		db->count.handoffs_in++;

@@ -18,14 +18,6 @@ static bool waiters_are_readonly(const struct keystate *k)
 	return !TAILQ_EMPTY(&k->waiters);
 }
 
-/* An older owner would lend a pushed record too. Only a client that asks for copies itself is known not to push. */
-static bool request_may_borrow(const struct core *c, uint32_t db_id)
-{
-	const struct db *db = db_get(c, db_id);
-
-	return db != NULL && (!db->may_copy || view_active_speak(c, PROTOCOL_LEND));
-}
-
 void request_ask(struct core *c, struct keystate *k)
 {
 	struct packet p = { .type = PACKET_REQUEST,
@@ -38,7 +30,7 @@ void request_ask(struct core *c, struct keystate *k)
 	    c->node[c->self.v]->is_leaving)
 		return;
 	k->asked_generation = c->active.generation;
-	if (waiters_are_readonly(k) && request_may_borrow(c, k->db_id))
+	if (waiters_are_readonly(k))
 		p.orig |= ORIG_READONLY;
 	to = lmaster = slot_lmaster(c, k->hash);
 	if (!node_is_self(c, lmaster) && pnn_is_known(hint_giver(c, k->hash))) {
@@ -224,7 +216,6 @@ int core_call(struct core *c, uint64_t client, uint32_t reqid, const struct core
 		return 0;
 	}
 	db->count.calls++;
-	db->may_copy |= call->may_copy;
 	rc = keystate_lock(c, hash, call->db_id, call->key, &k);
 	if (rc == -EAGAIN) {
 		keystate_block_call(k, client, reqid, call->callid, call_is_readonly(c, call),

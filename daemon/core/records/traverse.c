@@ -22,7 +22,7 @@
  *
  * A patient traverse begins with a roll call: it asks each node for the batch behind its last chain,
  * and a node answers that when its recovery is over and no record that it is the lmaster of is an
- * orphan (scan.c; older releases answer at once). So the records of a lost node have their new
+ * orphan (scan.c). So the records of a lost node have their new
  * owners before any is read, and a node that is lost and not noticed yet holds up the traverse before
  * its client has got anything. Until then it begins anew in each generation.
  *

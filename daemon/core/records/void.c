@@ -236,7 +236,7 @@ static void round_begin(struct core *c, uint32_t db_id)
 	for (size_t i = 0; i < c->active.n; i++) {
 		const struct pnn pnn = c->active.inc[i].pnn;
 
-		if (!node_is_self(c, pnn) && c->node[pnn.v]->protocol >= PROTOCOL_VOID)
+		if (!node_is_self(c, pnn))
 			node_set_add(&r->awaited, pnn);
 	}
 	round_fill(c, r, db_id, &w);

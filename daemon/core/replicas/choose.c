@@ -8,9 +8,21 @@
  * turn, is out. Then the one that is served counts, and then the highest. A member whose version the chosen one does
  * not cover saves its file before it is replaced (transfer.c).
  */
-#include "choose.h"
-
 #include <stdlib.h>
+#include "replica.h"
+
+/* A version that members have */
+struct candidate {
+	const struct member *source; /* the first of them */
+	struct core_content content;
+	const struct core_history *past;
+	bool is_served;
+};
+
+static bool candidate_covers(const struct candidate *a, const struct candidate *b)
+{
+	return content_covers(&a->content, a->past, &b->content);
+}
 
 const struct db_told *member_reported_db(const struct member *m, uint32_t db_id)
 {
@@ -65,7 +77,8 @@ uint32_t plan_newest(const struct view *v)
 	return newest;
 }
 
-struct candidate candidate_of(const struct member *m, uint32_t db_id, uint32_t newest)
+/* newest: plan_newest() */
+static struct candidate candidate_of(const struct member *m, uint32_t db_id, uint32_t newest)
 {
 	static const struct core_history no_past;
 	const struct db_told *t = member_reported_db(m, db_id);
@@ -95,16 +108,15 @@ static size_t candidates_find(const struct core *c, const struct db *db, bool wi
 }
 
 /* An empty database has a floor after its first commit was settled as not stored. That commit must not come back. */
-static bool candidate_reaches(const struct view *v, const struct candidate *x,
-			      const struct core_content *floor)
+static bool candidate_reaches(const struct candidate *x, const struct core_content *floor)
 {
 	const struct core_content *own = &x->content;
 
-	/* Release 0.1 reports a file from ctdbd by its sequence number alone, later ones with a fingerprint */
+	/* There is no floor, or a stored one names a file from ctdbd by its sequence number alone */
 	if (!content_is_named(floor))
 		return own->seq >= floor->seq;
 	/* Once the floor of an empty database has risen, its first records may have been stored */
-	if (content_is_none(own) && plan_protocol(v) >= PROTOCOL_UPKEEP)
+	if (content_is_none(own))
 		return content_descends(own, x->past, floor);
 	if (floor->seq == 0 && own->seq != 0 && own->generation != 0 &&
 	    own->generation < floor->generation)
@@ -112,17 +124,15 @@ static bool candidate_reaches(const struct view *v, const struct candidate *x,
 	return content_is_same(own, floor) || content_covers(own, x->past, floor);
 }
 
-bool member_covers(const struct view *v, const struct member *m, uint32_t db_id,
-		   const struct core_content *floor)
+bool member_covers(const struct member *m, uint32_t db_id, const struct core_content *floor)
 {
 	const struct candidate x = candidate_of(m, db_id, 0);
 
-	return !x.content.is_damaged && candidate_reaches(v, &x, floor);
+	return !x.content.is_damaged && candidate_reaches(&x, floor);
 }
 
 /* Removes the candidates that are below the floor */
-static size_t candidates_prove(const struct core *c, struct candidate *list, size_t n,
-			       struct core_content floor)
+static size_t candidates_prove(struct candidate *list, size_t n, struct core_content floor)
 {
 	bool is_served = false;
 	size_t kept = 0;
@@ -133,7 +143,7 @@ static size_t candidates_prove(const struct core *c, struct candidate *list, siz
 		is_served |= x->is_served;
 	}
 	for (size_t i = 0; i < n; i++)
-		if (candidate_reaches(c->view, &list[i], &floor))
+		if (candidate_reaches(&list[i], &floor))
 			list[kept++] = list[i];
 	return kept;
 }
@@ -146,13 +156,13 @@ static bool candidate_is_out(const struct candidate *list, size_t n, const struc
 	return false;
 }
 
-bool candidate_is_better(const struct candidate *a, const struct candidate *b)
+static bool candidate_is_better(const struct candidate *a, const struct candidate *b)
 {
 	return a->is_served != b->is_served ? a->is_served
 					    : content_is_higher(&a->content, &b->content);
 }
 
-const struct candidate *candidates_best(const struct candidate *list, size_t n)
+static const struct candidate *candidates_best(const struct candidate *list, size_t n)
 {
 	const struct candidate *best = NULL;
 
@@ -162,9 +172,10 @@ const struct candidate *candidates_best(const struct candidate *list, size_t n)
 	return best;
 }
 
-struct choice choice_of(const struct candidate *x)
+/* x is NULL if nobody has a good replica */
+static struct choice choice_of(const struct candidate *x)
 {
-	struct choice choice = { .source = PNN_UNKNOWN, .awaited.source = PNN_UNKNOWN };
+	struct choice choice = { .source = PNN_UNKNOWN };
 
 	if (x != NULL) {
 		choice.source = x->source->pnn;
@@ -222,15 +233,9 @@ bool choose(struct core *c, const struct db *db, const struct core_content *floo
 	struct candidate *list = core_alloc((c->view->n + 1) * sizeof(*list));
 	size_t n = candidates_find(c, db, false, list);
 
-	if (plan_speaks(c, PROTOCOL_FLOOR)) {
-		*choice = choice_of(candidates_best(list, candidates_prove(c, list, n, *floor)));
-		if (pnn_is_known(choice->source))
-			choice_compare(c, db, choice);
-		else
-			choice->awaited.content = *floor;
-	} else {
-		*choice = choose_as_older(c, db, list, n);
-	}
+	*choice = choice_of(candidates_best(list, candidates_prove(list, n, *floor)));
+	if (pnn_is_known(choice->source))
+		choice_compare(c, db, choice);
 	free(list);
 	return pnn_is_known(choice->source);
 }
@@ -239,7 +244,7 @@ struct core_content choose_among_all(const struct core *c, const struct db *db,
 				     const struct core_content *floor)
 {
 	struct candidate *list = core_alloc((c->view->n + 1) * sizeof(*list));
-	size_t n = candidates_prove(c, list, candidates_find(c, db, true, list), *floor);
+	size_t n = candidates_prove(list, candidates_find(c, db, true, list), *floor);
 	const struct candidate *best = candidates_best(list, n);
 	const struct core_content version = best != NULL ? best->content : *floor;
 
@@ -258,7 +263,7 @@ static bool content_is_elsewhere(const struct core *c, const struct db *db)
 {
 	for (size_t i = 0; i < c->view->n; i++)
 		if (member_got_lock(&c->view->member[i]) &&
-		    member_covers(c->view, &c->view->member[i], db->db_id, &db->replica->content))
+		    member_covers(&c->view->member[i], db->db_id, &db->replica->content))
 			return true;
 	return false;
 }

@@ -33,10 +33,10 @@ static uint32_t newest_replica(const struct member *m)
 	return newest;
 }
 
-/* node1 saved its table in generation 7, was downgraded to a release without floors, and committed in generation 9.
- * Its replica is now later than its table. A full state_dir looks the same. If node1 has never heard of generation 9,
+/* node1 saved its table in generation 7, and committed in generation 9 while its state_dir was full. Its replica is now
+ * later than its table. Files from a release without floors look the same. If node1 has never heard of generation 9,
  * somebody has copied the replica there instead, which says nothing about tables. */
-uint32_t member_downgraded(const struct member *m)
+uint32_t member_past_table(const struct member *m)
 {
 	const uint32_t newest = newest_replica(m);
 
@@ -74,47 +74,38 @@ static struct survey survey_since(const struct cold_start *in, uint32_t generati
 	return s;
 }
 
-/* Release 0.4 takes the newest tables even if the witness is lost, and all members have to agree */
 static enum floor_source source_of(const struct view *v, const struct survey *s)
 {
 	if (plan_newest(v) != 0)
 		return FLOORS_OF_ACTIVE;
 	if (s->is_witness_good)
 		return FLOORS_OF_WITNESS;
-	return s->has_witness && plan_protocol(v) >= PROTOCOL_UPKEEP ? FLOORS_OF_ALL_TABLES
-								     : FLOORS_OF_NEWEST_TABLES;
+	return s->has_witness ? FLOORS_OF_ALL_TABLES : FLOORS_OF_NEWEST_TABLES;
 }
 
-/* All nodes were downgraded after generation 7, and have committed in generation 9. No table and no witness counts
- * then. But the floors of generation 7 are only too low, and still expose a replica that is even older. So they are
- * taken as if there had been no downgrade. Release 0.4 drops them. */
-static void floors_choose(const struct cold_start *in, const struct survey *s, bool is_downgraded,
+/* All tables are of generation 7, and the nodes have committed in generation 9. No table and no witness counts then. But
+ * the floors of generation 7 are only too low, and still expose a replica that is even older, so they are taken. */
+static void floors_choose(const struct cold_start *in, const struct survey *s, bool is_table_behind,
 			  struct cold_start_choice *x)
 {
 	const struct view *v = in->view;
-	const bool takes_old = is_downgraded && plan_newest(v) == 0 && !s->is_witness_good &&
-			       s->newest == &no_table && plan_protocol(v) >= PROTOCOL_UPKEEP;
+	const bool takes_old =
+	    is_table_behind && plan_newest(v) == 0 && !s->is_witness_good && s->newest == &no_table;
 	const struct survey counted = takes_old ? survey_since(in, 0) : *s;
 
 	x->source = source_of(v, &counted);
 	x->floors = cold_start_floors(in, &counted, x->source);
-	if (takes_old)
-		cold_start_drop_unprovable(v, x->floors);
 }
 
 /* What the plan's table tells later cold starts about the witness */
 static void witness_note(const struct cold_start *in, const struct survey *s, struct floor_table *t)
 {
-	const bool is_cold = plan_newest(in->view) == 0;
-	const bool has_older = plan_protocol(in->view) < PROTOCOL_FLOOR;
-
-	/* A leader of an older release has not read the witness, and the others still have to clear it */
-	if (is_cold)
-		t->has_witness =
-		    in->witness != NULL ? in->can_witness : s->has_witness && has_older;
-	/* This generation begins without the witness, or commits without raising floors. If an old one turns up, as when
-	 * the filesystem is mounted again, it must not count. */
-	if ((is_cold && !s->is_witness_good) || has_older)
+	if (plan_newest(in->view) != 0)
+		return;
+	t->has_witness = in->witness != NULL && in->can_witness;
+	/* This generation begins without the witness. If an old one turns up, as when the filesystem is mounted again, it
+	 * must not count. */
+	if (!s->is_witness_good)
 		t->least_witness = in->generation;
 }
 
@@ -159,24 +150,22 @@ struct cold_start_choice cold_start_choose(const struct cold_start *in)
 {
 	const struct view *v = in->view;
 	struct cold_start_choice x = { .is_new = !joiners_remember(v) };
-	uint32_t downgraded = 0;
+	uint32_t past_table = 0;
 	struct survey s;
 
 	VIEW_EACH (m, v)
-		downgraded = higher(downgraded, member_downgraded(m));
-	s = survey_since(in, downgraded);
+		past_table = higher(past_table, member_past_table(m));
+	s = survey_since(in, past_table);
 	x.least_generation = least_generation(in, &s);
 	x.is_witness_good = s.is_witness_good;
 	x.lacks_witness = s.has_witness && !s.is_witness_proof;
 
-	floors_choose(in, &s, downgraded != 0, &x);
+	floors_choose(in, &s, past_table != 0, &x);
 	witness_note(in, &s, x.floors);
 	if (x.source != FLOORS_OF_ACTIVE) {
 		x.awaited = cold_start_await(in, &s);
 		/* The witness may lag, so only a joiner that knows the databases makes it the last word */
-		x.counts_kept_out =
-		    !s.is_witness_proof || (plan_protocol(v) >= PROTOCOL_UPKEEP &&
-					    !joiners_know_databases(in, plan_protocol(v)));
+		x.counts_kept_out = !s.is_witness_proof || !joiners_know_databases(in);
 		loss_note(v, &x);
 	}
 	choice_assert(in, &s, &x);

@@ -57,18 +57,16 @@ struct survey {
 
 /* An empty table if the member has sent none */
 const struct floor_table *member_table(const struct member *m);
-/* The generation of a replica that an older release may have written since the member's table was saved; 0: none */
-uint32_t member_downgraded(const struct member *m);
+/* The generation of a replica that was written after the member's table was last saved; 0: the table is not behind */
+uint32_t member_past_table(const struct member *m);
 
 /* cold_start_await.c */
 bool joiners_remember(const struct view *v);
-/* As a release with that protocol judges it. The witness has to be good. */
-bool joiners_know_databases(const struct cold_start *in, uint32_t protocol);
+bool joiners_know_databases(const struct cold_start *in); /* the witness has to be good */
 struct node_set cold_start_await(const struct cold_start *in, const struct survey *s);
 
 /* cold_start_floors.c */
 struct floor_table *cold_start_floors(const struct cold_start *in, const struct survey *s,
 				      enum floor_source source);
-void cold_start_drop_unprovable(const struct view *v, struct floor_table *floors);
 
 #endif

@@ -5,8 +5,8 @@
  * Each node's table lists the members of its last plan. If all of these *last members* are here, and all that their
  * tables list in turn, there has been no later generation: it would have needed one of them.
  *
- * That argument fails if a witness has been in use, because any server may have started alone with that, and for an
- * older release, which keeps no table. Then all servers are needed.
+ * That argument fails if a witness has been in use, because any server may have started alone with that, and for a
+ * member whose table is missing or behind. Then all servers are needed.
  */
 #include "cold_start.h"
 
@@ -46,14 +46,11 @@ static bool witness_has_floor(const struct cold_start *in, uint32_t db_id)
 }
 
 /* A damaged file does not show that the disk is a former member's, and may have held the very database that the witness
- * lacks. Release 0.5 takes it for a replica. */
-static bool member_knows_databases(const struct cold_start *in, const struct member *m,
-				   uint32_t protocol)
+ * lacks. */
+static bool member_knows_databases(const struct cold_start *in, const struct member *m)
 {
 	bool is_former = node_set_has(&member_table(m)->members, m->pnn);
 
-	if (protocol < PROTOCOL_DAMAGE)
-		return is_former || member_has_replica(m);
 	for (size_t i = 0; i < m->dbs_n; i++) {
 		if (!m->dbs[i].content.is_damaged)
 			is_former |= content_is_set(&m->dbs[i].content);
@@ -65,10 +62,10 @@ static bool member_knows_databases(const struct cold_start *in, const struct mem
 
 /* A database was created while all nodes were active, so no commit waited for the witness, which may not list it. Only a
  * former member knows of it. */
-bool joiners_know_databases(const struct cold_start *in, uint32_t protocol)
+bool joiners_know_databases(const struct cold_start *in)
 {
 	VIEW_EACH (m, in->view)
-		if (m->kept_out == REASON_NONE && member_knows_databases(in, m, protocol))
+		if (m->kept_out == REASON_NONE && member_knows_databases(in, m))
 			return true;
 	return false;
 }
@@ -95,9 +92,7 @@ static struct node_set last_members(const struct view *v, const struct survey *s
 /* One whose disk is new is here, but cannot say which plans it has been in */
 static bool member_vouches(const struct member *m)
 {
-	if (member_table(m)->generation != 0)
-		return true;
-	return m->protocol_max < PROTOCOL_FLOOR ? member_remembers(m) : member_was_planned(m);
+	return member_table(m)->generation != 0 || member_was_planned(m);
 }
 
 /* must_join: a node that is kept out may see another lock, and so a witness that this generation would leave out of
@@ -122,7 +117,7 @@ static struct node_set await_without_witness(const struct cold_start *in, const 
 		if (!node_set_has(&last, m->pnn) || !member_vouches(m))
 			continue;
 		node_set_remove(&missing, m->pnn);
-		needs_all |= member_table(m)->generation == 0 || member_downgraded(m) != 0;
+		needs_all |= member_table(m)->generation == 0 || member_past_table(m) != 0;
 		is_handed_on |= m->kept_out == REASON_NONE;
 	}
 	/* All last members are here, but kept out. If the others began, these could later start again without knowing it. */
@@ -140,12 +135,8 @@ struct node_set cold_start_await(const struct cold_start *in, const struct surve
 {
 	if (!s->is_witness_proof)
 		return await_without_witness(in, s);
-	/* Nodes with new disks or damaged files would begin empty what the witness lacks. Only the leader has to judge this,
-	 * whatever the others' release. But those may ignore the replicas of a server that is kept out, so it has to join. */
-	if (!joiners_know_databases(in, CORE_PROTOCOL_MAX))
-		return servers_missing(in, joiners_know_databases(in, view_protocol(in->view)));
-	/* A member of an older release would serve its replica, whatever the floors are */
-	if (in->witness->n > 0 && view_protocol(in->view) < PROTOCOL_FLOOR)
+	/* Nodes with new disks or damaged files would begin empty what the witness lacks */
+	if (!joiners_know_databases(in))
 		return servers_missing(in, false);
 	return (struct node_set){ 0 };
 }

@@ -7,7 +7,6 @@
  * Versions are written GENERATION.SEQUENCE here.
  */
 #include <stdlib.h>
-#include "choose.h"
 #include "cold_start.h"
 
 static void table_merge(struct floor_table *to, const struct floor_table *from)
@@ -59,8 +58,8 @@ static bool plan_covers_both(const struct view *v, const struct core_floor *a,
 			     const struct core_floor *b)
 {
 	VIEW_EACH (m, v)
-		if (m->is_planned && member_covers(v, m, a->db_id, &a->floor.version) &&
-		    member_covers(v, m, a->db_id, &b->floor.version))
+		if (m->is_planned && member_covers(m, a->db_id, &a->floor.version) &&
+		    member_covers(m, a->db_id, &b->floor.version))
 			return view_has_database(v, a->db_id);
 	return false;
 }
@@ -173,35 +172,10 @@ struct floor_table *cold_start_floors(const struct cold_start *in, const struct 
 		t = floor_table_new(capacity);
 		table_merge(t, in->witness);
 		t->least_witness = in->witness->generation;
-		/* Release 0.4 goes by the witness alone */
-		if (plan_protocol(in->view) >= PROTOCOL_UPKEEP &&
-		    newest->generation >= t->generation)
+		if (newest->generation >= t->generation)
 			witness_complete(in, newest, t);
 		free(newest);
 	}
 	ASSERT(I9, t->n <= capacity);
 	return t;
-}
-
-/* The floor is 7.5, and a downgraded node has 9.6. Release 0.1 keeps no history, so that replica cannot show that it
- * covers the floor, and the database would wait for ever. */
-static bool floor_predates_history(const struct view *v, const struct core_floor *f)
-{
-	const uint32_t generation = f->floor.version.generation;
-
-	VIEW_EACH (m, v) {
-		const struct candidate x = candidate_of(m, f->db_id, 0);
-
-		if (x.content.generation > generation && member_downgraded(m) != 0 &&
-		    (x.past->n == 0 || x.past->epoch[0].generation > generation))
-			return true;
-	}
-	return false;
-}
-
-void cold_start_drop_unprovable(const struct view *v, struct floor_table *floors)
-{
-	for (size_t i = 0; i < floors->n; i++)
-		if (floor_predates_history(v, &floors->db[i]))
-			floors->db[i].floor = (struct core_held){ 0 };
 }

@@ -16,9 +16,7 @@
  * check for an empty commit, and keeps a refused commit from raising the floor.
  *
  * The decision counts only where it arrives before a change of the view. Members that have missed it
- * catch up before the next generation begins (replica_promise()). Older releases do not, so while one
- * of them is active the decision is the multicast message COMMIT, which waits for corosync's token:
- * all members that go on together have got the same of those before a change of the view.
+ * catch up before the next generation begins (replica_promise()).
  *
  * A change of the view before all have applied leaves open whether a member that is not here any
  * more has. Those that stay compare what they have (STATE is told when all that was delivered is in
@@ -68,8 +66,7 @@ void commit_end(struct core *c, struct commit *m, int status, const char *text)
 {
 	ASSERT(I6, status != 0 || m->is_orphan ||
 		       (m->fsm.state == COMMIT_DECIDED && m->answered.n == c->active.n));
-	ASSERT(I6, m->fsm.state != COMMIT_ABORTING || m->answered.n == c->active.n ||
-		       !view_active_speak(c, PROTOCOL_FINISH));
+	ASSERT(I6, m->fsm.state != COMMIT_ABORTING || m->answered.n == c->active.n);
 	ASSERT(I9, status != 0 || m->is_orphan || floor_allows_answer(c, db_get(c, m->db_id)));
 	commit_move(c, m, COMMIT_ENDED,
 		    m->is_orphan  ? "its client is gone"
@@ -189,12 +186,6 @@ void commit_begin(struct core *c, struct commit *m)
 			   "the view has changed, and no node has an intact replica");
 		return;
 	}
-	if (m->len > CORE_MAX_RECORD && !view_active_speak(c, PROTOCOL_DECIDED)) {
-		commit_end(
-		    c, m, COMMIT_TOO_LARGE,
-		    "a commit is limited to 64 MiB while a node with an older release is active");
-		return;
-	}
 	/* What this node would decline is not even sent: the sessions have a limit, too */
 	if (commit_is_blocked(c, m) ||
 	    (!m->is_whole && m->len > PREPARED_BYTES - c->replicas->prepared_bytes)) {
@@ -248,8 +239,6 @@ static void commit_abort(struct core *c, struct commit *m, int status, const cha
 	node_set_clear(&m->answered);
 	commit_move(c, m, COMMIT_ABORTING, why);
 	commit_tell(c, m, PACKET_ABORT);
-	if (!view_active_speak(c, PROTOCOL_FINISH))
-		commit_aborted(c, m);
 }
 
 void commit_refuse(struct core *c, uint64_t client, uint32_t reqid, const char *why)
@@ -312,16 +301,6 @@ void core_commit(struct core *c, uint64_t client, uint32_t reqid, uint32_t db_id
 	core_run(c);
 }
 
-static void commit_multicast(struct core *c, const struct commit *m)
-{
-	struct writer w = mcast_begin(c, MCAST_COMMIT, 24);
-
-	writer_u32(&w, c->active.generation);
-	writer_u32(&w, m->db_id);
-	writer_u64(&w, m->id);
-	mcast_send(c, &w);
-}
-
 static void commit_note(const struct core *c, struct commit *m)
 {
 	if (m->aim.state == COMMIT_OPENS)
@@ -337,9 +316,7 @@ static void commit_decide(struct core *c, struct commit *m)
 {
 	commit_move(c, m, COMMIT_DECIDED, "all members hold it");
 	node_set_clear(&m->answered);
-	if (!view_active_speak(c, PROTOCOL_DECIDED)) {
-		commit_multicast(c, m);
-	} else if (c->view->fsm.state == CORE_VIEW_ACTIVE) {
+	if (c->view->fsm.state == CORE_VIEW_ACTIVE) {
 		commit_note(c, m);
 		commit_tell(c, m, PACKET_DECIDED);
 	}
@@ -425,35 +402,6 @@ void commit_packet(struct core *c, struct pnn from, const struct packet *p)
 		if (floor_follow(c, db_get(c, m->db_id)))
 			commit_answer(c, m);
 	}
-}
-
-static void commit_delivered(struct core *c, struct pnn from, uint32_t generation, uint32_t db_id,
-			     uint64_t id)
-{
-	struct db *db = db_get(c, db_id);
-
-	/* All members have the same state of the view here: it only moves by what CPG delivers */
-	if (!c->is_active || c->view->fsm.state != CORE_VIEW_ACTIVE ||
-	    generation != c->active.generation)
-		return;
-	if (db == NULL || !db_is_replicated(db) || !c->node[from.v]->is_active)
-		return;
-	LIST_EACH (m, &c->replicas->commits, link)
-		if (node_is_self(c, from) && m->id == id && m->db_id == db_id)
-			commit_note(c, m);
-	replica_decided(c, from, db, id);
-}
-
-int commit_in(struct core *c, struct member *from, uint8_t type, struct cursor *s)
-{
-	uint32_t generation, db_id;
-	uint64_t id;
-
-	(void)type;
-	if (cursor_u32(s, &generation) || cursor_u32(s, &db_id) || cursor_u64(s, &id))
-		return -EBADMSG;
-	commit_delivered(c, from->pnn, generation, db_id, id);
-	return 0;
 }
 
 /* ---- ends ---- */

@@ -24,7 +24,7 @@ static void records_send(struct core *c, const struct commit *m, struct pnn to)
 			    .is_whole = m->is_whole && len > 0,
 			    .bytes = len };
 
-	if (len <= part || !view_active_speak(c, PROTOCOL_DECIDED)) {
+	if (len <= part) {
 		p.type = m->is_checked ? PACKET_PREPARE_CHECKED : PACKET_PREPARE;
 		part = len;
 	}
@@ -65,7 +65,7 @@ static bool attempt_passes(const struct core *c, const struct commit *m)
 
 	return attempt_bytes(m) > 0 && !m->is_whole && !r->is_behind &&
 	       r->prepared.fsm.state == PREPARED_NONE && m->seq == r->content.seq + 1 &&
-	       view_active_speak(c, PROTOCOL_FINISH) && c->ops->commit_passes != NULL &&
+	       c->ops->commit_passes != NULL &&
 	       c->ops->commit_passes(c->world, m->db_id, slice_of(m->records, m->len));
 }
 

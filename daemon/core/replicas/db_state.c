@@ -10,6 +10,9 @@
 /* Corosync takes up to 1 MiB in one piece */
 #define HISTORY_BYTES 262144
 
+/* In each entry of HISTORY. Release 0.7 expects these bytes, but does not use them. */
+static const uint8_t history_gap[20];
+
 static void db_floors_send(struct core *c)
 {
 	struct writer table = floor_table_encode(c->floors->table), members = absent_encode(c);
@@ -59,19 +62,17 @@ int db_floors_in(struct core *c, struct member *m, uint8_t type, struct cursor *
 			return -EBADMSG;
 		m->checksums[m->checksums_n].is_stored = is_stored != 0;
 	}
-	if (m->floors == NULL)
+	if (m->floors == NULL || cursor_block(s, CORE_FLOORS_MAX, &members))
 		return -EBADMSG;
 	absent_learn(c, m->floors);
-	/* The message of release 0.4 ends here */
-	return cursor_block(s, CORE_FLOORS_MAX, &members) ? 0 : core_members_found(c, members);
+	return core_members_found(c, members);
 }
 
 void db_history_send(struct core *c)
 {
-	size_t size = HISTORY_BYTES + sizeof(struct past_told), at = 0;
+	size_t size = HISTORY_BYTES + sizeof(struct past_told) + sizeof(history_gap), at = 0;
 
-	if (self_speaks(c, PROTOCOL_FLOOR))
-		db_floors_send(c);
+	db_floors_send(c);
 	do {
 		struct writer w = mcast_view(c, MCAST_HISTORY, size), head;
 		uint32_t n = 0;
@@ -83,15 +84,11 @@ void db_history_send(struct core *c)
 			const struct replica *r = c->databases->db[at]->replica;
 
 			if (!db_is_replicated(c->databases->db[at]) ||
-			    (r->past.n == 0 && !r->content.has_all &&
-			     !content_is_named(&r->awaited.content)))
+			    (r->past.n == 0 && !r->content.has_all))
 				continue;
 			writer_u32(&w, c->databases->db[at]->db_id);
 			writer_u8(&w, r->content.has_all);
-			writer_u32(&w, r->awaited.source.v);
-			writer_u32(&w, r->awaited.content.generation);
-			writer_u32(&w, r->awaited.content.tag);
-			writer_u64(&w, r->awaited.content.seq);
+			writer_bytes(&w, history_gap, sizeof(history_gap));
 			history_write(&w, &r->past);
 			n++;
 		}
@@ -145,13 +142,11 @@ int db_history_in(struct core *c, struct member *m, uint8_t type, struct cursor 
 	m->pasts = pasts;
 	for (uint32_t i = 0; i < n; i++) {
 		struct past_told *p = &m->pasts[m->pasts_n];
+		struct slice gap;
 		uint8_t has_all;
 
 		if (cursor_u32(s, &p->db_id) || cursor_u8(s, &has_all) ||
-		    cursor_u32(s, &p->awaited.source.v) ||
-		    cursor_u32(s, &p->awaited.content.generation) ||
-		    cursor_u32(s, &p->awaited.content.tag) ||
-		    cursor_u64(s, &p->awaited.content.seq) || history_read(s, &p->past))
+		    cursor_bytes(s, sizeof(history_gap), &gap) || history_read(s, &p->past))
 			return -EBADMSG;
 		p->has_all = has_all != 0;
 		m->pasts_n++;
@@ -165,7 +160,6 @@ static void state_read_past(const struct member *m, struct db_told *t, size_t *a
 	if (*at == m->pasts_n || m->pasts_round != m->round || m->pasts[*at].db_id != t->db_id)
 		return;
 	t->content.has_all = m->pasts[*at].has_all;
-	t->awaited = m->pasts[*at].awaited;
 	t->past = &m->pasts[*at].past;
 	++*at;
 }

@@ -14,11 +14,11 @@
 #include "replica.h"
 
 /* Nobody can read anything in an empty commit */
-bool finish_applies(const struct core *c, const struct db *db)
+bool finish_applies(const struct db *db)
 {
 	const struct prepared *w = &db->replica->prepared;
 
-	return w->fsm.state == PREPARED_HELD && w->len > 0 && view_active_speak(c, PROTOCOL_FINISH);
+	return w->fsm.state == PREPARED_HELD && w->len > 0;
 }
 
 void finish_holding_send(struct core *c)
@@ -32,7 +32,7 @@ void finish_holding_send(struct core *c)
 	for (size_t i = 0; i < c->databases->n; i++) {
 		const struct db *db = c->databases->db[i];
 
-		if (!finish_applies(c, db))
+		if (!finish_applies(db))
 			continue;
 		writer_u32(&w, db->db_id);
 		writer_u32(&w, db->replica->prepared.coordinator.v);

@@ -88,33 +88,29 @@ static bool floor_plan(struct core *c, struct db *db, struct core_floor *f,
 	bool is_served = choose(c, db, &least, &x);
 
 	absent_plan(c, db, is_served);
-	held_move(&f->floor, is_served ? &x.content : &x.awaited.content, from);
+	held_move(&f->floor, is_served ? &x.content : &least, from);
 	for (size_t i = 0; i < c->view->n; i++) {
 		const struct member *m = &c->view->member[i];
 
 		node_set_put(&f->floor.holders, m->pnn,
-			     m->is_planned
-				 ? is_served
-				 : member_covers(c->view, m, db->db_id, &f->floor.version));
-		if (m->is_planned && member_covers(c->view, m, db->db_id, &f->given_up.version))
+			     m->is_planned ? is_served
+					   : member_covers(m, db->db_id, &f->floor.version));
+		if (m->is_planned && member_covers(m, db->db_id, &f->given_up.version))
 			f->given_up = (struct core_held){ 0 };
 		else if (m->is_planned)
 			node_set_remove(&f->given_up.holders, m->pnn);
 	}
-	if (!is_served)
-		node_set_add(&f->floor.holders, x.awaited.source);
 	return is_served;
 }
 
 void floor_promise(struct core *c)
 {
-	const bool is_forced =
-	    c->view->may_begin && plan_newest(c->view) == 0 && plan_speaks(c, PROTOCOL_FLOOR);
+	const bool is_forced = c->view->may_begin && plan_newest(c->view) == 0;
 	bool counts_kept_out;
 	struct floor_table *from = data_gate_floors(c, &counts_kept_out), *t;
 
 	/* A database of which no member has a file must not begin empty at its next attach */
-	for (size_t i = 0; i < from->n && plan_speaks(c, PROTOCOL_FLOOR); i++) {
+	for (size_t i = 0; i < from->n; i++) {
 		int rc = db_learn(c, from->db[i].name, DB_PERSISTENT);
 
 		if (rc != 0) {
@@ -165,16 +161,16 @@ static void floor_ask(struct core *c, const struct db *db)
 	db->replica->everywhere = (struct core_content){ 0 };
 }
 
-/* For release 0.4, any empty replica covers the floor of an empty database. So its first records raise it again. */
+/* The first records of an empty database raise its floor again */
 static bool floor_is_raised(const struct core *c, const struct replica *r)
 {
 	return r->floor_generation == c->active.generation &&
 	       (!r->is_floor_empty || r->coordinated.seq == 0);
 }
 
-static bool db_has_floor(const struct core *c, const struct db *db)
+static bool db_has_floor(const struct db *db)
 {
-	return (db->flags & DB_PERSISTENT) != 0 && view_active_speak(c, PROTOCOL_FLOOR);
+	return (db->flags & DB_PERSISTENT) != 0;
 }
 
 /* Where an empty commit can make no version, the floor rises after the records are stored */
@@ -182,14 +178,13 @@ bool floor_must_rise(const struct core *c, const struct db *db)
 {
 	const struct replica *r = db->replica;
 
-	return db_has_floor(c, db) && r->floor_generation != c->active.generation && !r->is_lost &&
+	return db_has_floor(db) && r->floor_generation != c->active.generation && !r->is_lost &&
 	       !content_is_unnumbered(&r->content) && absent_may_be_current(c, db);
 }
 
 bool floor_allows_answer(const struct core *c, const struct db *db)
 {
-	return !db_has_floor(c, db) ||
-	       db->replica->coordinated.generation != c->active.generation ||
+	return !db_has_floor(db) || db->replica->coordinated.generation != c->active.generation ||
 	       floor_is_raised(c, db->replica) || !absent_may_be_current(c, db);
 }
 
@@ -197,7 +192,7 @@ bool floor_follow(struct core *c, struct db *db)
 {
 	struct replica *r = db->replica;
 
-	if (!db_has_floor(c, db) || r->coordinated.generation != c->active.generation)
+	if (!db_has_floor(db) || r->coordinated.generation != c->active.generation)
 		return true;
 	r->everywhere = r->coordinated;
 	if (!floor_is_raised(c, r)) {
@@ -358,7 +353,7 @@ void core_floors_status(const struct core *c, struct core_floors_status *s)
 					  .skipped = all->table->skipped,
 					  .losses = all->losses.n,
 					  .was_by_option = all->losses.was_by_option };
-	if (!c->config.has_witness || !view_active_speak(c, PROTOCOL_FLOOR))
+	if (!c->config.has_witness)
 		s->witness = CORE_WITNESS_NONE;
 	if (!c->membership->gate[CORE_GATE_DATA].is_open)
 		s->awaited = all->gate.awaited;

@@ -37,7 +37,7 @@ enum witness_access {
 	WITNESS_IDLE,	  /* the lock's helper has been asked nothing about the witness */
 	WITNESS_READING,  /* the leader of a cold start reads the floors */
 	WITNESS_CHECKING, /* another node may have written it; it is read before it is replaced */
-	WITNESS_WRITING,  /* the table has changed, or is cleared beside an older release */
+	WITNESS_WRITING,  /* the table has changed */
 	WITNESS_POLLING,  /* the leader checks that it still has what was written */
 };
 struct witness {
@@ -120,7 +120,6 @@ void floor_write_failed(struct core *c, const char *what, const char *error);
 
 /* floor_witness.c */
 void witness_activate(struct core *c);
-bool witness_is_written_here(const struct core *c);
 void witness_ask(struct core *c, enum witness_access question); /* while it is idle */
 void witness_rewrite(struct core *c); /* the lock's file may be another one now */
 void witness_forget(struct core *c);  /* no answer will come */

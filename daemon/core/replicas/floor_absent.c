@@ -11,7 +11,7 @@
 #include <stdlib.h>
 #include "floor.h"
 
-/* Release 0.4 keeps no list, but its tables name the holders of every database that has not changed since */
+/* A state_dir from release 0.4 has no list, but its table names the holders of every database that has not changed since */
 void absent_learn(struct core *c, const struct floor_table *t)
 {
 	node_set_join(&c->floors->all_members, &t->members);
@@ -57,8 +57,8 @@ static bool node_is_absent(const struct core *c, struct pnn pnn)
 
 bool absent_may_be_current(const struct core *c, const struct db *db)
 {
-	/* Without a nodelist, any node may exist. Release 0.4 does not expect the witness to lag. */
-	if (!node_is_listed(c, c->self) || !view_active_speak(c, PROTOCOL_UPKEEP))
+	/* Without a nodelist, any node may exist */
+	if (!node_is_listed(c, c->self))
 		return true;
 	for (struct pnn i = { 0 }; pnn_is_valid(i); i.v++)
 		if (node_is_absent(c, i) && absent_may_have_replica(c, i) &&
@@ -75,8 +75,8 @@ void absent_floor_raised(struct core *c, struct db *db)
 
 void absent_plan(struct core *c, struct db *db, bool is_served)
 {
-	/* An accepted loss, or an older release, may lower the floor. And only the leader sees a witness that is put back. */
-	if (!is_served || !plan_speaks(c, PROTOCOL_FLOOR) || !view_is_leading(c))
+	/* An accepted loss may lower the floor. And only the leader sees a witness that is put back. */
+	if (!is_served || !view_is_leading(c))
 		node_set_clear(&db->replica->below_floor);
 	for (size_t i = 0; i < c->membership->known_n; i++)
 		node_set_remove(&db->replica->below_floor, c->membership->known[i].pnn);

@@ -35,7 +35,7 @@ static void witness_invariant(const void *owner, const struct fsm *f)
 		ASSERT(I9, view_is_leading(c) && all->gate.read_attempt == all->gate.attempt);
 	/* Only an active generation writes, and never over a table that it has not seen */
 	if (f->state == WITNESS_CHECKING || f->state == WITNESS_WRITING)
-		ASSERT(I9, witness_is_written_here(c) &&
+		ASSERT(I9, view_is_led_here(c) &&
 			       all->witness.must_read == (f->state == WITNESS_CHECKING));
 	/* A poll compares with the last write, so no other may be due */
 	if (f->state == WITNESS_POLLING)
@@ -57,7 +57,7 @@ static void others_send(struct core *c, const struct packet *p)
 	for (size_t i = 0; i < c->active.n; i++) {
 		const struct pnn to = c->active.inc[i].pnn;
 
-		if (!node_is_self(c, to) && c->node[to.v]->protocol >= PROTOCOL_UPKEEP)
+		if (!node_is_self(c, to))
 			packet_send(c, to, p);
 	}
 }
@@ -87,9 +87,7 @@ void witness_packet(struct core *c, struct pnn from, const struct packet *p)
 
 void witness_activate(struct core *c)
 {
-	if (c->node[c->active.leader.v]->protocol < PROTOCOL_UPKEEP)
-		c->floors->witness.status = CORE_WITNESS_UNKNOWN;
-	else if (view_is_led_here(c) && c->floors->witness.status != CORE_WITNESS_UNKNOWN)
+	if (view_is_led_here(c) && c->floors->witness.status != CORE_WITNESS_UNKNOWN)
 		state_send(c);
 	floor_write(c);
 }
@@ -106,15 +104,6 @@ bool core_floor_is_unwitnessed(const struct core *c, const struct core_floor *f)
 }
 
 /* ---- questions ---- */
-
-/* Members of an older release commit without raising a floor. Beside them, every other member clears the witness. */
-bool witness_is_written_here(const struct core *c)
-{
-	if (c->view->fsm.state != CORE_VIEW_ACTIVE)
-		return false;
-	return view_active_speak(c, PROTOCOL_FLOOR) ? view_is_led_here(c)
-						    : c->floors->table->has_witness;
-}
 
 static struct slice last_sent(const struct floors *all)
 {
@@ -133,8 +122,6 @@ void witness_ask(struct core *c, enum witness_access question)
 	}
 	free(all->witness.last_sent.p);
 	all->witness.last_sent = floor_table_encode(all->table);
-	if (!view_active_speak(c, PROTOCOL_FLOOR))
-		all->witness.last_sent.len = 0;
 	all->writes.witnessing = all->writes.change;
 	c->ops->witness_write(c->world, all->witness.number + 1, last_sent(all));
 }
@@ -142,7 +129,7 @@ void witness_ask(struct core *c, enum witness_access question)
 static bool witness_is_maintained_here(const struct core *c)
 {
 	return c->config.has_witness && c->floors->table->has_witness && view_is_led_here(c) &&
-	       view_active_speak(c, PROTOCOL_FLOOR) && !c->is_frozen;
+	       !c->is_frozen;
 }
 
 void witness_rewrite(struct core *c)
@@ -236,7 +223,7 @@ static void witness_failed(struct core *c, const char *what, const char *error)
 		step_down_for(c, REASON_LOCK_ERROR);
 }
 
-/* This generation has written or cleared the witness. A floor that has already been saved lacks that fact. */
+/* This generation has written or emptied the witness. A floor that has already been saved lacks that fact. */
 static void witness_reached(struct core *c)
 {
 	struct floors *all = c->floors;
@@ -280,8 +267,7 @@ static void witness_written(struct core *c, const struct core_witness_answer *a)
 			mcast_send_restart(c);
 		}
 		t->has_witness = true;
-		state_set(c, all->witness.last_sent.len > 0 ? CORE_WITNESS_CURRENT
-							    : CORE_WITNESS_NONE);
+		state_set(c, CORE_WITNESS_CURRENT);
 	}
 }
 

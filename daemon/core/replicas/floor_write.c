@@ -51,8 +51,6 @@ void floor_write_plan(struct core *c)
 	struct floors *all = c->floors;
 
 	ASSERT(I9, all->table->generation == c->membership->generation);
-	if (!self_speaks(c, PROTOCOL_FLOOR))
-		return;
 	all->writes.plan_change = all->writes.to_save = ++all->writes.change;
 	all->writes.retry_ms = 0;
 	/* Nodes that never saw this plan count on from the witness, so their numbers need not be above its own */
@@ -134,7 +132,7 @@ static uint64_t change_written(const struct floors *all)
 void floor_write(struct core *c)
 {
 	struct floors *all = c->floors;
-	bool is_behind = all->writes.witnessed < all->writes.change && witness_is_written_here(c);
+	bool is_behind = all->writes.witnessed < all->writes.change && view_is_led_here(c);
 
 	if (c->is_retired)
 		return;
@@ -150,7 +148,7 @@ void floor_write(struct core *c)
 	    all->writes.retry_ms == 0)
 		table_save(c);
 	if (!is_behind && all->writes.saved >= all->writes.to_save &&
-	    !(all->witness.is_full && witness_is_written_here(c)))
+	    !(all->witness.is_full && view_is_led_here(c)))
 		all->writes.error[0] = '\0';
 	if (view_is_led_here(c))
 		floor_written(c, change_written(all));

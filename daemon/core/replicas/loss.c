@@ -45,8 +45,6 @@ static int loss_ask(struct core *c, enum loss_kind kind, uint32_t db_id)
 		return -EAGAIN;
 	if (!loss_is_any(c, kind, db_id))
 		return -ENOENT;
-	if (!view_active_speak(c, PROTOCOL_FLOOR))
-		return -EOPNOTSUPP;
 	loss_send(c, kind, db_id);
 	mcast_send_restart(c);
 	return 0;
@@ -83,7 +81,6 @@ void loss_give_up(struct core *c, struct core_floor *f)
 		 f->name, f->floor.version.generation, (unsigned long long)f->floor.version.seq);
 	f->given_up = f->floor;
 	f->floor = (struct core_held){ 0 };
-	db_get(c, f->db_id)->replica->awaited = (struct core_awaited){ 0 };
 	db_get(c, f->db_id)->replica->is_outvoted = false;
 }
 

@@ -308,15 +308,12 @@ static struct core_content prepared_becomes(const struct core *c, const struct p
 	return (struct core_content){ c->active.generation, c->active.tag, w->seq, false, true };
 }
 
-/* A record that is missing counts as one with rsn 0 to the client that stores it next, and a member that still had its
- * header would decline that. So all members of a generation remove deleted records, or none does. */
 static void prepared_apply(struct core *c, struct db *db)
 {
 	struct replica *r = db->replica;
 	struct prepared *w = &r->prepared;
 	struct core_change change = { .records = slice_of(w->records, w->len),
-				      .is_whole = w->is_whole,
-				      .deletes = view_active_speak(c, PROTOCOL_DECIDED) };
+				      .is_whole = w->is_whole };
 
 	prepared_move(c, db, PREPARED_APPLYING, "it was decided");
 	w->ticket = ++c->replicas->ticket;
@@ -328,7 +325,7 @@ static void prepared_apply(struct core *c, struct db *db)
 	c->ops->commit_apply(c->world, db->db_id, w->ticket, &change);
 }
 
-void replica_decided(struct core *c, struct pnn coordinator, struct db *db, uint64_t id)
+static void replica_decided(struct core *c, struct pnn coordinator, struct db *db, uint64_t id)
 {
 	const struct prepared *w = &db->replica->prepared;
 
@@ -381,7 +378,6 @@ void replica_serve(struct core *c, struct db *db)
 	bool was_behind = r->is_behind;
 
 	r->is_behind = r->is_lost = r->is_outvoted = false;
-	r->awaited = (struct core_awaited){ 0 };
 	r->source = c->self;
 	if (!was_behind)
 		return;
@@ -397,7 +393,6 @@ static void replica_lose(struct core *c, struct db *db, const struct core_held *
 
 	r->is_behind = r->is_lost = true;
 	r->source = PNN_UNKNOWN;
-	r->awaited = (struct core_awaited){ floor->version, node_set_first(&floor->holders) };
 	if (holders.n > 0)
 		core_log(c, CORE_LOG_ERROR,
 			 "a database is not served: the newest version is on a node that is "
@@ -456,14 +451,14 @@ static void prepared_resolve(struct core *c, struct db *db)
 	if (is_served && content_is_same(&x.content, &becomes) &&
 	    !content_is_same(&r->content, &becomes)) {
 		prepared_apply(c, db);
-	} else if (!finish_applies(c, db)) {
+	} else if (!finish_applies(db)) {
 		return;
 	} else if (is_served && !r->is_lost && content_is_same(&x.content, &r->content) &&
 		   finish_is_due(c, db)) {
 		core_log(c, CORE_LOG_NOTICE,
 			 "finishing a commit whose coordinator is gone | db=%s node=%s", db->name,
 			 node_label(c, r->prepared.coordinator).text);
-		/* This comes before ACCEPT, so that floors and joiners, also of older releases, go by the new version */
+		/* This comes before ACCEPT, so that floors and joiners go by the new version */
 		mcast_send_restart(c);
 		prepared_apply(c, db);
 	} else {
@@ -501,8 +496,7 @@ static void replica_abort(struct core *c, struct pnn from, struct db *db, uint64
 	if (w->fsm.state != PREPARED_NONE && w->fsm.state != PREPARED_APPLYING &&
 	    pnn_equal(w->coordinator, from) && w->id == id)
 		prepared_drop(c, db, "the coordinator has aborted it");
-	if (view_active_speak(c, PROTOCOL_FINISH))
-		replica_answer(c, from, db->db_id, id, PACKET_ABORTED, "");
+	replica_answer(c, from, db->db_id, id, PACKET_ABORTED, "");
 }
 
 void replica_packet(struct core *c, struct pnn from, const struct packet *p)

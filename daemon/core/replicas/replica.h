@@ -37,8 +37,6 @@ struct replica {
 	uint64_t dropped_seq; /* the highest sequence number that a transfer has replaced */
 	/* The source has other records under the same version. If outvoted, this replica counts as damaged. */
 	bool differs, is_outvoted;
-	/* The floor while it is not served, as older releases need it in HISTORY; all 0 otherwise */
-	struct core_awaited awaited;
 	/* floor.c: what this node's last commit has made; the same when all have it, until the leader is told */
 	struct core_content coordinated, everywhere;
 	uint32_t floor_generation;   /* commits of this one no longer wait for the floor */
@@ -61,7 +59,7 @@ enum commit_state {
 	COMMIT_ENDED,	 /* the client has its answer, or is gone */
 };
 #define COMMIT_TIMEOUT(c) ((c)->config.peer_timeout_ms * 3ULL + 1000)
-#define PREPARED_BYTES	  (2UL * CORE_MAX_COMMIT) /* that a member holds, of all databases together */
+#define PREPARED_BYTES (2UL * CORE_MAX_COMMIT) /* that a member holds, of all databases together */
 /* In DECLINED; the coordinator knows it by these words */
 #define DECLINED_FULL "the database has reached its size limit"
 /* What it is for; each goes through all states */
@@ -117,9 +115,8 @@ struct choice {
 	struct pnn source; /* who has it */
 	struct core_content content;
 	struct core_history past;
-	struct core_awaited awaited; /* nobody: because of this one, if it is named */
-	bool differs;		     /* this node has that version, with other records */
-	bool is_outvoted;	     /* ... and the evidence is against them */
+	bool differs;	  /* this node has that version, with other records */
+	bool is_outvoted; /* ... and the evidence is against them */
 };
 /* Which of the planned members' versions counts. False: none covers the floor. */
 bool choose(struct core *c, const struct db *db, const struct core_content *floor,
@@ -127,8 +124,8 @@ bool choose(struct core *c, const struct db *db, const struct core_content *floo
 /* The version that would count if no member were kept out, or the floor */
 struct core_content choose_among_all(const struct core *c, const struct db *db,
 				     const struct core_content *floor);
-bool member_covers(const struct view *v, const struct member *m, uint32_t db_id,
-		   const struct core_content *floor);
+const struct db_told *member_reported_db(const struct member *m, uint32_t db_id); /* or NULL */
+bool member_covers(const struct member *m, uint32_t db_id, const struct core_content *floor);
 /* The generation in which any of the planned members was active last; 0: none was */
 uint32_t plan_newest(const struct view *v);
 /* The highest sequence number that a member has: of a lost database each has its own */
@@ -154,8 +151,6 @@ void replica_promise(
     struct core *c); /* the plan is known: stores what others have heard was decided */
 void replica_activate(struct core *c); /* who has what is known: fetches what differs */
 void replica_packet(struct core *c, struct pnn from, const struct packet *p);
-/* The decision has come, in the generation in which it was made */
-void replica_decided(struct core *c, struct pnn coordinator, struct db *db, uint64_t id);
 void replica_closed(struct core *c, const struct db *db);
 void replica_free_all(struct core *c);
 
@@ -166,7 +161,7 @@ void replica_failed(struct core *c, const struct db *db, enum reason why, const 
 
 /* finish.c */
 /* This node holds a commit that it may have to store without a decision */
-bool finish_applies(const struct core *c, const struct db *db);
+bool finish_applies(const struct db *db);
 /* ... and has to, now that the plan is known */
 bool finish_is_due(const struct core *c, const struct db *db);
 void finish_holding_send(struct core *c);
@@ -198,7 +193,6 @@ bool commit_may_begin(const struct core *c);
 void commit_begin(struct core *c, struct commit *m);
 void commit_end(struct core *c, struct commit *m, int status, const char *text); /* frees m */
 void commit_packet(struct core *c, struct pnn from, const struct packet *p);
-int commit_in(struct core *c, struct member *from, uint8_t type, struct cursor *s);
 void commit_activate(struct core *c);
 void commit_pushed(struct core *c); /* a push is through: commits may go on */
 void commit_floor_raised(struct core *c, const struct db *db);

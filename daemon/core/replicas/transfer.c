@@ -7,12 +7,6 @@
 #include <errno.h>
 #include "replica.h"
 
-static bool node_paces(const struct core *c, struct pnn pnn)
-{
-	return c->node[pnn.v]->protocol >= PROTOCOL_DECIDED &&
-	       c->node[c->self.v]->protocol >= PROTOCOL_DECIDED;
-}
-
 void transfer_begin(struct core *c, struct db *db, struct pnn source)
 {
 	struct packet p = { .type = PACKET_PULL, .db_id = db->db_id };
@@ -21,8 +15,6 @@ void transfer_begin(struct core *c, struct db *db, struct pnn source)
 	r->is_behind = true;
 	r->is_lost = false;
 	r->source = source;
-	if ((db->flags & DB_PERSISTENT) != 0)
-		r->awaited = (struct core_awaited){ r->coming, source };
 	r->cookie = p.cookie =
 	    (uint64_t)c->active.generation << 32 | (uint32_t)++c->replicas->ticket;
 	core_log(c, CORE_LOG_NOTICE,
@@ -112,7 +104,7 @@ void core_transfer_taken(struct core *c, uint32_t db_id, uint64_t cookie, uint64
 	const struct replica *r = db != NULL ? db->replica : NULL;
 
 	if (r != NULL && r->is_behind && !r->is_lost && r->cookie == cookie &&
-	    core_transfer_is_wanted(c, cookie) && node_paces(c, r->source))
+	    core_transfer_is_wanted(c, cookie))
 		packet_send(c, r->source, &p);
 }
 
@@ -148,5 +140,5 @@ void transfer_packet(struct core *c, struct pnn from, struct db *db, const struc
 	else if (p->type == PACKET_TAKEN)
 		c->ops->transfer_taken(c->world, p->db_id, from, p->cookie, p->bytes);
 	else if (!db->replica->is_behind)
-		c->ops->transfer_send(c->world, p->db_id, from, p->cookie, node_paces(c, from));
+		c->ops->transfer_send(c->world, p->db_id, from, p->cookie);
 }

@@ -17,7 +17,7 @@ void delta_stage(struct core *c, struct node *n, size_t plain)
 {
 	struct session *s = &n->session;
 
-	if (s->is_staged || n->protocol_max < PROTOCOL_DELTA)
+	if (s->is_staged)
 		return;
 	s->is_staged = true;
 	delta_of(c, s)->plain = plain;

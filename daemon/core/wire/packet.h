@@ -8,25 +8,10 @@
 
 struct node;
 
-/* Between nodes. 1 was what came before the first release. */
-#define CORE_PROTOCOL_MIN 2
-#define CORE_PROTOCOL_MAX 14
-#define PROTOCOL_HISTORY  6 /* from here on members send HISTORY */
-#define PROTOCOL_ENCRYPT  7 /* ... can encrypt their connections */
-#define PROTOCOL_ADDRESS  8 /* ... send STATE anew when their address changes */
-#define PROTOCOL_ECHO	  8 /* ... answer ECHO */
-#define PROTOCOL_DECIDED                                                                           \
-	9 /* ... know DECIDED, PREPARE_PART and TAKEN, and remove deleted records */
-#define PROTOCOL_DEPUTY 10 /* ... keep traces for each other, and know DOUBT */
-#define PROTOCOL_FLOOR	11 /* ... keep floors, and compare checksums */
-#define PROTOCOL_VOID	11 /* ... know VOID */
-#define PROTOCOL_DELTA	12 /* ... know DELTA and NO_DELTA */
-#define PROTOCOL_UPKEEP 13 /* ... know WITNESSED and LOWERED, and that the witness may lag */
-#define PROTOCOL_LEND	13 /* ... lend no pushed record, and vacuum lent ones */
-#define PROTOCOL_FINISH 14 /* ... answer ABORT, and finish the commit of a lost coordinator */
-#define PROTOCOL_DAMAGE 14 /* ... take no damaged file for a replica in a cold start */
-/* Used when all members know it: 3: LINKS (link.c); 4: WIPE (wipe.c); with those that do: 3: DRAIN (drain.c);
- * 5: PROBE (probe.c) */
+/* The protocol level that this node speaks, and the lowest with which it shares a generation (membership/version.c) */
+constexpr uint32_t CORE_PROTOCOL = 14;
+/* STATE has the same layout from this level on. A node sends it as its lowest, so that old releases read its STATE. */
+constexpr uint32_t CORE_PROTOCOL_READABLE = 2;
 
 /* The node that asks for a record, by its pnn, with this bit when a copy to read would do */
 #define ORIG_READONLY 0x80000000U

@@ -5,8 +5,7 @@
  * A node's STATE has one address. If that is the address of one of its links, the node listens on all of its links.
  * Otherwise it comes from the option address, and the node listens only there.
  *
- * When its first link changes, a node announces the new address. Releases up to 0.2 do not: they take the address that
- * they started with for link 0 while the nodelist has none, and listen on the other links as well.
+ * When its first link changes, a node announces the new address.
  */
 #include "cluster_private.h"
 
@@ -48,9 +47,7 @@ const char *cluster_route_address(const struct engine *e, const struct core_peer
 
 	if (route == CLUSTER_NO_LINK)
 		return is_on_link ? "" : peer->address;
-	if (is_on_link || (node != NULL && !peer->follows_links && node->link[0][0] == '\0'))
-		return node->link[route];
-	return "";
+	return is_on_link ? node->link[route] : "";
 }
 
 static bool link_is_up(const struct engine *e, uint32_t pnn, uint32_t link)

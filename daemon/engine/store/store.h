@@ -75,8 +75,7 @@ void store_commit_check(struct engine *e, uint32_t db_id, uint64_t ticket, struc
 			bool is_lost);
 void store_commit_apply(struct engine *e, uint32_t db_id, uint64_t ticket,
 			const struct core_change *change);
-void store_transfer_send(struct engine *e, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
-			 bool is_paced);
+void store_transfer_send(struct engine *e, uint32_t db_id, uint32_t to_pnn, uint64_t cookie);
 void store_transfer_taken(struct engine *e, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
 			  uint64_t bytes);
 bool store_transfer_prepare(struct engine *e, uint32_t db_id, uint64_t cookie, struct slice part);

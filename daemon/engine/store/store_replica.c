@@ -464,7 +464,7 @@ void store_commit_apply(struct engine *e, uint32_t db_id, uint64_t ticket,
 
 	x->change = *change;
 	x->change.records = slice_of(NULL, 0);
-	x->flags = (change->deletes && db_is_of_handles(db) ? IPC_WRITE_DELETES : 0U) |
+	x->flags = (db_is_of_handles(db) ? IPC_WRITE_DELETES : 0U) |
 		   ((db->flags & DB_PERSISTENT) != 0 ? IPC_WRITE_MAY_LOG : 0U);
 	store_jobs_assign(e->store);
 }

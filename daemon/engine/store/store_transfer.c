@@ -21,8 +21,6 @@
 
 #define SPOOL_BYTES  (1U << 20) /* are collected for one job */
 #define WINDOW_BYTES (8U << 20)
-/* Releases 0.1 and 0.2 report nothing, and stop with a message beyond 256 MiB */
-#define UNPACED_BYTES (257U << 20)
 
 struct store_sending {
 	LIST_ENTRY(store_sending) link;
@@ -61,8 +59,7 @@ static void sending_go_on(struct store *s, struct store_db *db, struct store_sen
 	store_jobs_assign(s);
 }
 
-void store_transfer_send(struct engine *e, uint32_t db_id, uint32_t to_pnn, uint64_t cookie,
-			 bool is_paced)
+void store_transfer_send(struct engine *e, uint32_t db_id, uint32_t to_pnn, uint64_t cookie)
 {
 	struct store_db *db = store_db_by_id(e->store, db_id);
 	struct store_sending *t = sending_find(db, to_pnn);
@@ -75,7 +72,7 @@ void store_transfer_send(struct engine *e, uint32_t db_id, uint32_t to_pnn, uint
 	*t = (struct store_sending){ .to_pnn = to_pnn,
 				     .cookie = cookie,
 				     .checksum.is_known = true,
-				     .allowed_bytes = is_paced ? WINDOW_BYTES : UNPACED_BYTES };
+				     .allowed_bytes = WINDOW_BYTES };
 	LIST_INSERT_HEAD(&db->sendings, t, link);
 	sending_go_on(e->store, db, t);
 }

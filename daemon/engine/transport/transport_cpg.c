@@ -236,7 +236,7 @@ static void pairs_give_up(struct engine *e)
 static const char *cpg_exposure(const struct engine *e)
 {
 	if (e->options->is_set[OPTION_encrypt] || cluster_settings(e)->is_encrypted)
-		return transport_tcp.exposure(e);
+		return nullptr;
 	return "records are sent in clear text, including password hashes: transport=cpg, and "
 	       "corosync "
 	       "does not encrypt; cotdb check says how to turn encryption on";

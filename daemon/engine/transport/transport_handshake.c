@@ -31,16 +31,14 @@ static const char handshake_key_label[] = "cotdb peer key 1";
 int handshake_hello_decode(struct slice frame, struct handshake_hello *h)
 {
 	struct cursor c = cursor_of(frame.p, frame.len);
-	uint32_t len, magic;
+	uint32_t len, magic, version;
 	struct slice nonce;
 
-	if (cursor_u32(&c, &len) || cursor_u32(&c, &magic) || cursor_u32(&c, &h->version) ||
+	if (cursor_u32(&c, &len) || cursor_u32(&c, &magic) || cursor_u32(&c, &version) ||
 	    cursor_u32(&c, &h->pnn) || cursor_u32(&c, &h->to_pnn) || cursor_u64(&c, &h->boot_id) ||
-	    cursor_bytes(&c, HANDSHAKE_NONCE, &nonce) || magic != HANDSHAKE_MAGIC)
-		return -EBADMSG;
-	h->flags = 0;
-	if ((h->version > HANDSHAKE_PLAIN && cursor_u32(&c, &h->flags)) || cursor_end(&c) ||
-	    len != frame.len)
+	    cursor_bytes(&c, HANDSHAKE_NONCE, &nonce) || cursor_u32(&c, &h->flags) ||
+	    cursor_end(&c) || len != frame.len || magic != HANDSHAKE_MAGIC ||
+	    version != HANDSHAKE_VERSION)
 		return -EBADMSG;
 	memcpy(h->nonce, nonce.p, HANDSHAKE_NONCE);
 	return 0;
@@ -70,19 +68,17 @@ int handshake_received_decode(struct slice frame, uint64_t *received)
 static void handshake_hello_body(struct writer *w, const struct handshake_hello *h)
 {
 	writer_u32(w, HANDSHAKE_MAGIC);
-	writer_u32(w, h->version);
+	writer_u32(w, HANDSHAKE_VERSION);
 	writer_u32(w, h->pnn);
 	writer_u32(w, h->to_pnn);
 	writer_u64(w, h->boot_id);
 	writer_bytes(w, h->nonce, HANDSHAKE_NONCE);
-	if (h->version > HANDSHAKE_PLAIN)
-		writer_u32(w, h->flags);
+	writer_u32(w, h->flags);
 }
 
 void handshake_hello_encode(struct writer *w, const struct handshake_hello *h)
 {
-	writer_u32(w,
-		   h->version > HANDSHAKE_PLAIN ? HANDSHAKE_HELLO_LEN : HANDSHAKE_HELLO_PLAIN_LEN);
+	writer_u32(w, HANDSHAKE_HELLO_LEN);
 	handshake_hello_body(w, h);
 }
 
@@ -141,10 +137,7 @@ bool handshake_mac_equal(const uint8_t mac[HANDSHAKE_MAC], struct slice other)
 
 void handshake_nonce(struct handshake_hello *h, uint8_t secret[HANDSHAKE_SECRET])
 {
-	if (h->version > HANDSHAKE_PLAIN)
-		crypto_kx_keypair(h->nonce, secret);
-	else
-		randombytes_buf(h->nonce, HANDSHAKE_NONCE);
+	crypto_kx_keypair(h->nonce, secret);
 }
 
 int handshake_keys(const uint8_t connector_key[CORE_KEY_SIZE],

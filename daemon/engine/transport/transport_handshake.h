@@ -13,10 +13,8 @@
  * both engines sent to the group. RECEIVED is the number of the last packet that this side has of
  * the pair's session. Integers have the host's byte order; each frame begins with its length.
  *
- * From version 2 on a HELLO has a flag for whether its sender wants the connection encrypted, and
- * its nonce is a public key (X25519) that is used once. If one of the two wants it, all behind each
- * PROOF is encrypted (transport_crypt.h). The engines know each other's version from the group, so
- * nobody in the middle can talk them into an older one.
+ * A HELLO has a flag for whether its sender wants the connection encrypted, and its nonce is a public key (X25519) that
+ * is used once. If one of the two wants it, all behind each PROOF is encrypted (transport_crypt.h).
  */
 #ifndef COTDB_TRANSPORT_HANDSHAKE_H
 #define COTDB_TRANSPORT_HANDSHAKE_H
@@ -27,24 +25,22 @@
 
 #define HANDSHAKE_MAGIC 0x50544F43U /* "COTP" */
 enum {
-	HANDSHAKE_PLAIN = 1, /* version of those that cannot encrypt */
 	HANDSHAKE_VERSION = 2,
 	HANDSHAKE_ENCRYPT = 1, /* flags: its sender wants that, */
 	HANDSHAKE_AES = 2,     /* and has AES in its processor */
 	HANDSHAKE_NONCE = 32,
 	HANDSHAKE_SECRET = 32, /* what belongs to a nonce that is a public key */
 	HANDSHAKE_MAC = 32,
-	HANDSHAKE_HELLO_PLAIN_LEN = 4 + 4 + 4 + 4 + 4 + 8 + HANDSHAKE_NONCE,
-	HANDSHAKE_HELLO_LEN = HANDSHAKE_HELLO_PLAIN_LEN + 4,
+	HANDSHAKE_HELLO_LEN = 4 + 4 + 4 + 4 + 4 + 8 + HANDSHAKE_NONCE + 4,
 	HANDSHAKE_PROOF_LEN = 4 + HANDSHAKE_MAC,
 	HANDSHAKE_RECEIVED_LEN = 4 + 8,
 };
 
 struct handshake_hello {
-	uint32_t version, pnn, to_pnn;
+	uint32_t pnn, to_pnn;
 	uint64_t boot_id;
 	uint8_t nonce[HANDSHAKE_NONCE];
-	uint32_t flags; /* not in version 1 */
+	uint32_t flags;
 };
 
 enum handshake_role { HANDSHAKE_CONNECTOR = 1, HANDSHAKE_ACCEPTOR = 2 };
@@ -65,7 +61,7 @@ int handshake_mac(const uint8_t connector_key[CORE_KEY_SIZE],
 /* In constant time */
 bool handshake_mac_equal(const uint8_t mac[HANDSHAKE_MAC], struct slice other);
 
-/* The nonce of a HELLO; secret: what belongs to it, from version 2 on */
+/* The nonce of a HELLO; secret: what belongs to it */
 void handshake_nonce(struct handshake_hello *h, uint8_t secret[HANDSHAKE_SECRET]);
 /* The keys of this one connection, for what this side sends and for what it receives; -EIO: the
  * other one's nonce is no public key */

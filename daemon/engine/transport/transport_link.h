@@ -114,12 +114,6 @@ void link_leave_half_open(struct link *l); /* once, just before it is up or clos
 void link_connected(struct link *l);
 void link_handshake(struct link *l, struct slice frame);
 
-/* This node requires encryption, and that one runs a release that cannot encrypt */
-static inline bool transport_refuses(const struct transport *t, const struct peer *p)
-{
-	return options_require_encryption(t->engine->options) && !p->known.can_encrypt;
-}
-
 /* transport_listen.c: listens on this node's address, which has to be there (0 or -errno), and on its other links */
 int transport_listen(struct transport *t);
 /* Listens on the addresses that this node has now, and on no others */
@@ -128,8 +122,6 @@ void transport_listen_end(struct transport *t);
 
 /* transport_tcp.c: frees the closed links. Only from where no link is on the stack */
 void transport_bury(struct transport *t);
-/* This node no longer listens there */
-void transport_address_left(struct transport *t, const char *address);
 /* What a link reports about itself, always outside of the core's ops */
 struct peer *transport_peer(struct transport *t, uint32_t pnn);
 /* Both have proved themselves: an older link of the pair has to go first */

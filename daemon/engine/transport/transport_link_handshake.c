@@ -34,14 +34,13 @@ static int link_mac(const struct link *l, const struct peer *p, enum handshake_r
 		   : handshake_mac(p->known.key, own, prover, &l->theirs, &l->own, mac);
 }
 
-static void link_prepare_hello(struct link *l, const struct peer *p)
+static void link_prepare_hello(struct link *l)
 {
 	l->own = (struct handshake_hello){
-		.version = p->known.can_encrypt ? HANDSHAKE_VERSION : HANDSHAKE_PLAIN,
 		.pnn = l->transport->self.inc.pnn.v,
 		.to_pnn = l->pnn,
 		.boot_id = l->transport->self.inc.boot_id,
-		.flags = (l->transport->encrypts && p->known.can_encrypt ? HANDSHAKE_ENCRYPT : 0) |
+		.flags = (l->transport->encrypts ? HANDSHAKE_ENCRYPT : 0) |
 			 (crypt_has_aes() ? HANDSHAKE_AES : 0),
 	};
 	handshake_nonce(&l->own, l->secret);
@@ -62,7 +61,7 @@ void link_connected(struct link *l)
 		link_fail(l, NULL);
 		return;
 	}
-	link_prepare_hello(l, transport_peer(l->transport, l->pnn));
+	link_prepare_hello(l);
 	link_move(l, LINK_HELLO, "the other side accepted it");
 	link_poll(l, POLLIN);
 	handshake_hello_encode(&w, &l->own);
@@ -75,15 +74,7 @@ static void link_answer(struct link *l, const struct peer *p)
 	uint8_t buf[LINK_SMALL], mac[HANDSHAKE_MAC];
 	struct writer w = writer_of(buf, sizeof(buf));
 
-	if (transport_refuses(l->transport, p)) {
-		link_fail(l, NULL); /* the core reports it */
-		return;
-	}
-	link_prepare_hello(l, p);
-	if (l->theirs.version != l->own.version) {
-		link_fail(l, "its protocol version differs from the one that it announced");
-		return;
-	}
+	link_prepare_hello(l);
 	if (link_mac(l, p, HANDSHAKE_ACCEPTOR, mac) != 0) {
 		link_fail(l, "cryptography failed");
 		return;
@@ -121,8 +112,7 @@ static void link_got_hello(struct link *l, struct slice frame)
 	}
 	if (l->role == HANDSHAKE_CONNECTOR) {
 		p = transport_peer(t, l->pnn);
-		if (l->theirs.pnn != l->pnn || l->theirs.version != l->own.version ||
-		    !link_is_known(l, p))
+		if (l->theirs.pnn != l->pnn || !link_is_known(l, p))
 			link_fail(l, "another instance of the daemon answered");
 		else
 			link_move(l, LINK_PROOF, "its HELLO came");

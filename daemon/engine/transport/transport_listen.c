@@ -172,7 +172,6 @@ void transport_listen_anew(struct transport *t)
 		if (l->fd < 0 || transport_has_address(t, l->address))
 			continue;
 		listener_close(l);
-		transport_address_left(t, l->address);
 	}
 	for (uint32_t i = 0; i < CLUSTER_ROUTES; i++) {
 		const char *address = cluster_route_address(t->engine, &t->self, i);

@@ -8,7 +8,7 @@
  * Where nodes have several of corosync's links, a node listens on its address of each, and a
  * connection goes over one that corosync sees as connected. When that is lost or removed, the next
  * one is made over another, and replaces it: until then the old one stays. What is refused there
- * (an older daemon listens on one address) is tried over the next.
+ * is tried over the next.
  *
  * The core's ops only note what is to be done, or do what cannot call back: it is not called from
  * inside an op.
@@ -132,8 +132,7 @@ static void peer_connect(struct peer *p)
 	const char *address = peer_address(p);
 	int fd;
 
-	if (transport_refuses(p->transport, p) || p->attempt != NULL ||
-	    (p->link != NULL && !peer_has_lost_link(p)))
+	if (p->attempt != NULL || (p->link != NULL && !peer_has_lost_link(p)))
 		return;
 	fd = peer_connect_socket(p);
 	if (fd >= 0)
@@ -171,18 +170,6 @@ static void peer_reroute(struct peer *p)
 	}
 	p->tries = 0;
 	peer_connect(p);
-}
-
-/* Release 0.2 does not notice that a link was removed. It tries the others when its connection ends and is refused. */
-void transport_address_left(struct transport *t, const char *address)
-{
-	for (uint32_t pnn = 0; pnn < t->self.inc.pnn.v; pnn++) {
-		const struct peer *p = t->peer[pnn];
-
-		if (p != NULL && p->known.can_encrypt && !p->known.follows_links &&
-		    p->link != NULL && strcmp(p->link->to, address) == 0)
-			link_fail(p->link, "corosync no longer uses this link");
-	}
 }
 
 /* ---- what links report ---- */
@@ -263,8 +250,7 @@ static int tcp_open(struct engine *e, const struct core_config *self)
 	if (t == NULL)
 		return -ENOMEM;
 	t->engine = e;
-	t->self =
-	    (struct core_peer){ .inc = self->self, .port = self->port, .follows_links = true };
+	t->self = (struct core_peer){ .inc = self->self, .port = self->port };
 	memcpy(t->self.address, self->address, sizeof(t->self.address));
 	TAILQ_INIT(&t->woken);
 	t->timeout_ms = self->peer_timeout_ms;
@@ -458,18 +444,6 @@ static void tcp_flush(struct engine *e)
 	transport_bury(t);
 }
 
-static const char *tcp_exposure(const struct engine *e)
-{
-	const struct transport *t = e->transport;
-
-	for (uint32_t pnn = 0; t != NULL && t->encrypts && pnn < CORE_MAX_NODES; pnn++)
-		if (t->peer[pnn] != NULL && t->peer[pnn]->link != NULL &&
-		    t->peer[pnn]->link->crypt == NULL)
-			return "records are sent in clear text, including password hashes: another "
-			       "node runs a release of cotdb that cannot encrypt; upgrade it";
-	return nullptr;
-}
-
 const struct transport_ops transport_tcp = {
 	.name = "tcp",
 	.open = tcp_open,
@@ -479,5 +453,4 @@ const struct transport_ops transport_tcp = {
 	.peer_resume = tcp_peer_resume,
 	.links_changed = tcp_links_changed,
 	.flush = tcp_flush,
-	.exposure = tcp_exposure,
 };

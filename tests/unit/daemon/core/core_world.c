@@ -5,6 +5,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <cmocka.h>
 #include "core_world.h"
@@ -122,13 +123,11 @@ static void w_apply(void *v, uint32_t db_id, uint64_t ticket, const struct core_
 	assert_int_equal(change->generation, w->becomes.generation);
 	w->applied_len = change->records.len;
 	w->is_whole = change->is_whole;
-	w->deletes = change->deletes;
 }
-static void w_send(void *v, uint32_t db_id, struct pnn to, uint64_t cookie, bool is_paced)
+static void w_send(void *v, uint32_t db_id, struct pnn to, uint64_t cookie)
 {
 	(void)db_id, (void)to;
 	((struct world *)v)->sending = cookie;
-	((struct world *)v)->is_paced = is_paced;
 }
 static void w_taken(void *v, uint32_t db_id, struct pnn to, uint64_t cookie, uint64_t bytes)
 {
@@ -293,8 +292,11 @@ static void w_nothing(void *v)
 }
 static void w_retire(void *v, enum reason why, const char *text)
 {
-	(void)why, (void)text;
-	((struct world *)v)->retired++;
+	struct world *w = v;
+
+	w->retired++;
+	w->retire_reason = why;
+	(void)snprintf(w->retire_text, sizeof(w->retire_text), "%s", text);
 }
 static void w_incarnation(void *v, struct incarnation inc)
 {
@@ -522,17 +524,36 @@ void states_of(struct states *s, const struct world *w, uint8_t verdict)
 	s->len = w->sent_len;
 	memcpy(s->mine, w->sent, s->len);
 	memcpy(s->theirs, s->mine, s->len);
-	s->theirs[9 + LOW_U64] ^= 0x55; /* boot id */
-	/* as MAX: nothing is asked of its links */
-	s->theirs[9 + 8 + 4 + LOW_U32] = CORE_PROTOCOL_MIN;
+	s->theirs[9 + LOW_U64] ^= 0x55;		 /* boot id */
 	memset(s->theirs + 9 + 8 + 8 + 4, 0, 5); /* never active, does not lead */
 	s->theirs[9 + 8 + 8 + 4 + 5] = verdict;
 }
 
-void states_in(struct core *c, const struct states *s)
+void states_only_in(struct core *c, const struct states *s)
 {
 	core_multicast(c, pnn_of(0), 1, slice_of(s->mine, s->len));
 	core_multicast(c, pnn_of(1), 9, slice_of(s->theirs, s->len));
+}
+
+void links_in(struct core *c)
+{
+	for (size_t i = 0; i < c->view->n; i++) {
+		uint8_t buf[32];
+		struct writer w = writer_of(buf, sizeof(buf));
+
+		writer_u8(&w, MCAST_LINKS);
+		writer_u64(&w, c->view->digest);
+		writer_zero(&w, 5); /* nothing is due, and no link is missing */
+		if (c->view->member[i].is_joiner)
+			core_multicast(c, c->view->member[i].pnn, c->view->member[i].pid,
+				       slice_of(buf, w.len));
+	}
+}
+
+void states_in(struct core *c, const struct states *s)
+{
+	states_only_in(c, s);
+	links_in(c);
 }
 
 void peer_joins(struct world *w, uint8_t verdict)
@@ -549,6 +570,14 @@ void peer_joins(struct world *w, uint8_t verdict)
 	core_multicast(c, pnn_of(1), 9,
 		       slice_of(w->sent, w->sent_len)); /* its ACCEPT is like ours */
 	assert_int_equal(core_node_is_active(c, pnn_of(1)), verdict == REASON_NONE);
+}
+
+void peer_leaves(struct world *w)
+{
+	core_revoked(w->core, (struct incarnation){ { 1 }, PEER_BOOT });
+	core_membership(w->core, both, 1, ring);
+	deliver(w);
+	plan_in(w, 1);
 }
 
 struct core *node_with_peer(struct world *w)

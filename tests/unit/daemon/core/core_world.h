@@ -46,7 +46,7 @@ struct world {
 	uint64_t checking, applying, sending, receiving; /* tickets and cookies */
 	size_t applied_len, received_len;
 	uint64_t taken;
-	bool is_received, is_whole, deletes, is_paced;
+	bool is_received, is_whole;
 	unsigned int committed, pushed, attached;
 	int status, attach_status;
 	bool is_in_use; /* detaching */
@@ -58,6 +58,8 @@ struct world {
 	enum core_drain_end drain_end;
 	uint32_t persist_generation; /* the last that was to be kept */
 	bool persist_is_outside;
+	enum reason retire_reason;
+	char retire_text[256];
 	struct incarnation fenced; /* the last that was to be */
 };
 
@@ -90,9 +92,13 @@ struct states {
 };
 /* The last multicast was node1's STATE */
 void states_of(struct states *s, const struct world *w, uint8_t verdict);
-void states_in(struct core *c, const struct states *s);
+void states_only_in(struct core *c, const struct states *s);
+void links_in(struct core *c); /* each joiner reports that it has all links */
+void states_in(struct core *c, const struct states *s); /* both of these */
 /* node2 joins, and is kept out unless the verdict is REASON_NONE */
 void peer_joins(struct world *w, uint8_t verdict);
+/* node2's engine has ended, and node1 begins a generation alone */
+void peer_leaves(struct world *w);
 /* Both are active, and have a link */
 struct core *node_with_peer(struct world *w);
 

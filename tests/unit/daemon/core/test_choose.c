@@ -24,7 +24,7 @@ struct has {
 static const struct core_ops no_ops;
 
 /* Members with these contents, as their STATE tells them */
-static void members_set(struct core *c, const struct has *has, size_t n, uint32_t protocol)
+static void members_set(struct core *c, const struct has *has, size_t n)
 {
 	c->ops = &no_ops;
 	membership_init(c, &(struct core_past){ 0 });
@@ -36,7 +36,6 @@ static void members_set(struct core *c, const struct has *has, size_t n, uint32_
 		*m = (struct member){ .pnn = { (uint32_t)i },
 				      .is_planned = !has[i].is_out,
 				      .is_compatible = true,
-				      .protocol_max = protocol,
 				      .active_generation = has[i].active_generation };
 		m->dbs = core_alloc(sizeof(*m->dbs));
 		m->dbs_n = 1;
@@ -44,19 +43,18 @@ static void members_set(struct core *c, const struct has *has, size_t n, uint32_
 					      .content = has[i].content,
 					      .checksum = has[i].checksum,
 					      .past = &has[i].past,
-					      .awaited.content = has[i].awaited,
 					      .is_behind = has[i].is_behind };
 	}
 }
 
 /* As the first member sees it */
-static struct choice choice_for(const struct has *has, size_t n, uint32_t protocol)
+static struct choice choice_for(const struct has *has, size_t n)
 {
 	struct core *c = core_alloc(sizeof(*c));
 	const struct db db = { .db_id = DB };
 	struct choice x = { .source = { UINT32_MAX } };
 
-	members_set(c, has, n, protocol);
+	members_set(c, has, n);
 	if (!choose(c, &db, &has[0].awaited, &x))
 		x.source = pnn_of(UINT32_MAX);
 	membership_free(c);
@@ -65,13 +63,12 @@ static struct choice choice_for(const struct has *has, size_t n, uint32_t protoc
 }
 
 /* Whose content counts; UINT32_MAX: nobody's */
-static uint32_t chosen_of(const struct has *has, size_t n, uint32_t protocol)
+static uint32_t chosen_of(const struct has *has, size_t n)
 {
-	return choice_for(has, n, protocol).source.v;
+	return choice_for(has, n).source.v;
 }
 
-#define CHOSEN(has)	   chosen_of(has, sizeof(has) / sizeof((has)[0]), CORE_PROTOCOL_MAX)
-#define CHOSEN_BY_0_3(has) chosen_of(has, sizeof(has) / sizeof((has)[0]), PROTOCOL_DEPUTY)
+#define CHOSEN(has) chosen_of(has, sizeof(has) / sizeof((has)[0]))
 
 static void test_empty_gives_way(void **state)
 {
@@ -84,16 +81,10 @@ static void test_empty_gives_way(void **state)
 		{ .active_generation = 5 },
 		{ .content = { .tag = 77, .seq = 0 } },
 	};
-	const struct has old_release[] = {
-		{ .active_generation = 5 },
-		{ .content = { .generation = 3, .tag = 7, .seq = 8 } },
-	};
 
 	(void)state;
 	assert_int_equal(CHOSEN(served), 2);
 	assert_int_equal(CHOSEN(foreign), 1);
-	/* one that knows no history is there: all do as it does */
-	assert_int_equal(chosen_of(old_release, 2, PROTOCOL_HISTORY - 1), 0);
 }
 
 static void test_history_decides(void **state)
@@ -144,39 +135,6 @@ static void test_unacknowledged_commit(void **state)
 	assert_int_equal(CHOSEN(cold), 1);
 }
 
-/* A member of the first release tells no past. But it has what was committed when it was active
- * together with this node's engine before this one. */
-static void test_recalled(void **state)
-{
-	struct incarnation past[] = { { { 0 }, 71 }, { { 1 }, 72 } };
-	const struct core_content mine = { .generation = 4, .tag = view_tag(past, 2), .seq = 50 },
-				  other = { .generation = 4, .tag = 1, .seq = 50 };
-	const struct has has[] = {
-		{ .content = mine },
-		{ .content = { .generation = 5, .tag = 9, .seq = 53 }, .active_generation = 6 },
-	};
-	struct core *c = core_alloc(sizeof(*c));
-	const struct db db = { .db_id = DB };
-	struct choice x;
-
-	(void)state;
-	members_set(c, has, 2, PROTOCOL_HISTORY - 1);
-	c->config.past.generation = 4;
-	free(c->membership->past);
-	c->membership->past = memcpy(core_alloc(sizeof(past)), past, sizeof(past));
-	c->membership->past_n = 2;
-	c->view->member[1].boot_id = 72;
-	assert_true(choose(c, &db, &(struct core_content){ 0 }, &x));
-	assert_int_equal(x.source.v, 1);
-	assert_true(content_covers(&x.content, &x.past, &mine));
-	assert_false(content_covers(&x.content, &x.past, &other)); /* of another part */
-	c->view->member[1].boot_id = 73; /* it was started again, and may have missed some */
-	assert_true(choose(c, &db, &(struct core_content){ 0 }, &x));
-	assert_false(content_covers(&x.content, &x.past, &mine));
-	membership_free(c);
-	free(c);
-}
-
 static void test_damaged(void **state)
 {
 	const struct has one[] = {
@@ -214,84 +172,6 @@ static void test_awaited(void **state)
 	assert_int_equal(CHOSEN(left), UINT32_MAX);
 	assert_int_equal(CHOSEN(back), 1);
 	assert_int_equal(CHOSEN(others_serve), 0);
-	assert_int_equal(CHOSEN_BY_0_3(left), UINT32_MAX);
-	assert_int_equal(CHOSEN_BY_0_3(back), 1);
-	assert_int_equal(CHOSEN_BY_0_3(others_serve), 0);
-}
-
-/* All start together, and the one that has what was stored last is kept out */
-static void test_newest_is_out(void **state)
-{
-	const struct core_content old = { .generation = 3, .tag = 1, .seq = 9 },
-				  last = { .generation = 7, .tag = 4, .seq = 12 };
-	const struct has behind[] = {
-		{ .content = old },
-		{ .content = { 0 } },
-		{ .content = last, .past = { { { 3, 1, 9 } }, 1 }, .is_out = true },
-	};
-	const struct has served[] = {
-		{ .content = old, .active_generation = 8 },
-		{ .content = last, .past = { { { 3, 1, 9 } }, 1 }, .is_out = true },
-	};
-	const struct has apart[] = {
-		{ .content = old },
-		{ .content = last, .past = { { { 3, 1, 8 } }, 1 }, .is_out = true },
-	};
-	const struct has equal[] = {
-		{ .content = last },
-		{ .content = last, .past = { { { 3, 1, 9 } }, 1 }, .is_out = true },
-	};
-
-	(void)state;
-	assert_int_equal(CHOSEN_BY_0_3(behind), UINT32_MAX);
-	assert_int_equal(CHOSEN_BY_0_3(served), 0);
-	assert_int_equal(CHOSEN_BY_0_3(apart), 0);
-	assert_int_equal(CHOSEN_BY_0_3(equal), 0);
-}
-
-/* ... and its history no longer reaches back to what the others have */
-static void test_newest_is_far_ahead(void **state)
-{
-	struct has has[] = {
-		{ .content = { .generation = 3, .tag = 1, .seq = 9 } },
-		{ .content = { .generation = 3, .tag = 1, .seq = 9 }, .is_out = true },
-	};
-
-	(void)state;
-	for (size_t i = 0; i <= CORE_HISTORY_MAX; i++) {
-		history_next(&has[1].past, &has[1].content);
-		has[1].content.generation++;
-		has[1].content.seq++;
-	}
-	assert_int_equal(CHOSEN_BY_0_3(has), UINT32_MAX);
-	assert_int_equal(chosen_of(has, 2, PROTOCOL_DEPUTY - 1), 0);
-	has[0].content = (struct core_content){ .generation = 5, .tag = 2, .seq = 10 };
-	assert_int_equal(CHOSEN_BY_0_3(has), 0);		    /* known to have diverged */
-	has[1].past = (struct core_history){ { { 6, 1, 12 } }, 1 }; /* begun late */
-	assert_int_equal(CHOSEN_BY_0_3(has), UINT32_MAX);
-	has[1].past.n = 0; /* missing */
-	assert_int_equal(CHOSEN_BY_0_3(has), UINT32_MAX);
-	has[1].content.generation = 4;
-	assert_int_equal(CHOSEN_BY_0_3(has), 0);
-}
-
-static void test_highest_is_awaited(void **state)
-{
-	const struct has has[] = {
-		{ .content = { .generation = 3, .tag = 1, .seq = 9 } },
-		{ .content = { .generation = 5, .tag = 1, .seq = 10 }, .is_out = true },
-		{ .content = { .generation = 7, .tag = 1, .seq = 12 }, .is_out = true },
-		{ .content = { .generation = 6, .tag = 1, .seq = 11 }, .is_out = true },
-	};
-	struct core *c = core_alloc(sizeof(*c));
-	struct choice x;
-
-	(void)state;
-	members_set(c, has, 4, PROTOCOL_DEPUTY);
-	assert_false(choose(c, &(const struct db){ .db_id = DB }, &has[0].awaited, &x));
-	assert_int_equal(x.awaited.content.generation, 7);
-	membership_free(c);
-	free(c);
 }
 
 /* Records that differ under one version: the most members count, then those that serve */
@@ -303,13 +183,13 @@ static void test_checksums_of_two(void **state)
 		{ .content = same, .checksum = { 7, false }, .active_generation = 4 },
 		{ .content = same, .checksum = { 8, true }, .active_generation = 4 },
 	};
-	struct choice x = choice_for(has, 2, CORE_PROTOCOL_MAX);
+	struct choice x = choice_for(has, 2);
 
 	(void)state;
 	assert_true(x.source.v == 1 && x.differs && x.is_outvoted);
 	has[0].checksum.is_stored = true;
 	has[0].active_generation = 0;
-	x = choice_for(has, 2, CORE_PROTOCOL_MAX);
+	x = choice_for(has, 2);
 	assert_true(x.source.v == 1 && x.differs && !x.is_outvoted);
 }
 
@@ -331,7 +211,7 @@ static void test_checksums(void **state)
 	assert_int_equal(CHOSEN(has), 2);
 }
 
-/* The floor is from a member of release 0.1, which has no fingerprints */
+/* The floor was stored beside a member of release 0.1, which has no fingerprints */
 static void test_unnamed_floor(void **state)
 {
 	struct has has[] = { { .content = { .tag = 77, .seq = 8 }, .awaited = { .seq = 8 } } };
@@ -417,10 +297,6 @@ int main(void)
 		cmocka_unit_test(test_checksums_of_two),
 		cmocka_unit_test(test_unnamed_floor),
 		cmocka_unit_test(test_past),
-		cmocka_unit_test(test_recalled),
-		cmocka_unit_test(test_newest_is_out),
-		cmocka_unit_test(test_newest_is_far_ahead),
-		cmocka_unit_test(test_highest_is_awaited),
 		cmocka_unit_test(test_empty_floor),
 		cmocka_unit_test(test_past_grows),
 	};

@@ -133,9 +133,6 @@ static void damaged_read(struct member *m)
 
 static void member_read(struct story *s, const char *name)
 {
-	static const uint32_t protocol_of_release[] = {
-		[3] = PROTOCOL_FLOOR - 1, [4] = PROTOCOL_FLOOR, [5] = PROTOCOL_UPKEEP
-	};
 	struct member *m = &s->member[s->view.n];
 	const struct node_set node = nodes_of(name);
 	const char *value;
@@ -143,13 +140,10 @@ static void member_read(struct story *s, const char *name)
 	assert_in_range(s->view.n, 0, NODES - 1);
 	*m = (struct member){ .pnn = node_set_first(&node),
 			      .dbs = s->dbs[s->view.n++],
-			      .protocol_max = CORE_PROTOCOL_MAX,
 			      .is_compatible = true };
 	for (char *word = word_next(); word != NULL; word = word_next()) {
 		if ((value = value_of(word, "generation")) != NULL)
 			m->last_generation = number_of(value);
-		else if ((value = value_of(word, "release")) != NULL)
-			m->protocol_max = protocol_of_release[version_take(&value).seq];
 		else if (strcmp(word, "active") == 0)
 			m->active_generation = m->last_generation;
 		else if (strcmp(word, "kept-out") == 0)

@@ -27,15 +27,6 @@ static struct core *with_persistent(struct world *w, struct core *c)
 	return c;
 }
 
-/* Its decisions are multicast, so a test can have something happen before they are delivered */
-static struct core *older_alone(struct world *w)
-{
-	struct core *c = node_alone(w);
-
-	c->config.protocol = c->node[0]->protocol = PROTOCOL_DECIDED - 1;
-	return c;
-}
-
 static struct slice records_of(uint8_t *buf, size_t size, uint32_t db_id, uint64_t seq)
 {
 	uint8_t body[RECORD_HEADER_SIZE + 8] = { 0 };
@@ -76,35 +67,29 @@ static void tick_later(struct world *w, uint64_t ms)
 static void test_alone(void **state)
 {
 	struct world w;
-	struct core *c = with_persistent(&w, older_alone(&w));
+	struct core *c = with_persistent(&w, node_alone(&w));
 
 	(void)state;
 	commit(c, 1, 1);
 	assert_int_not_equal(w.checking, 0);
 	assert_int_equal(w.applying, 0);
 	core_commit_checked(c, p_id(), w.checking + 1, 0); /* of another one */
-	assert_int_not_equal(w.sent[0], MCAST_COMMIT);
+	assert_int_equal(w.applying, 0);
 	core_commit_checked(c, p_id(), w.checking, 0);
-	assert_int_equal(w.sent[0], MCAST_COMMIT);
-	assert_int_equal(w.applying, 0); /* the decision is made where it is delivered */
-	deliver(&w);
 	assert_int_equal(w.becomes.generation, core_generation(c));
 	assert_int_equal(w.becomes.seq, 1);
-	assert_false(w.deletes);
 	assert_int_equal(w.committed, 0);
 	core_commit_applied(c, p_id(), w.applying, 0);
 	assert_int_equal(w.committed, 1);
 	assert_int_equal(w.status, 0);
 	assert_int_equal(info_of(c).content.seq, 1);
-	deliver(&w); /* a second one of the same: it is not held any more */
-	assert_int_equal(w.retired, 1);
 	core_free(c);
 }
 
 static void test_refused(void **state)
 {
 	struct world w;
-	struct core *c = with_persistent(&w, older_alone(&w));
+	struct core *c = with_persistent(&w, node_alone(&w));
 	uint8_t buf[256];
 	struct slice records = records_of(buf, sizeof(buf), p_id(), 1);
 	struct core_db_info volatile_db;
@@ -139,7 +124,7 @@ static void test_refused(void **state)
 static void test_client_gone(void **state)
 {
 	struct world w;
-	struct core *c = with_persistent(&w, older_alone(&w));
+	struct core *c = with_persistent(&w, node_alone(&w));
 
 	(void)state;
 	commit(c, 1, 1);
@@ -153,7 +138,6 @@ static void test_client_gone(void **state)
 	commit(c, 2, 1);
 	core_commit_checked(c, p_id(), w.checking, 0);
 	core_client_gone(c, 2);
-	deliver(&w);
 	assert_int_not_equal(w.applying, 0);
 	assert_true(core_is_committing(c, 2) && core_is_registered(c, 2, 77));
 	assert_false(core_is_committing(c, 1));
@@ -164,7 +148,6 @@ static void test_client_gone(void **state)
 	commit(c, 4, 2); /* which does not end */
 	core_commit_checked(c, p_id(), w.checking, 0);
 	core_client_gone(c, 4);
-	deliver(&w);
 	w.now += 59999;
 	assert_true(core_is_committing(c, 4));
 	w.now += 1;
@@ -176,7 +159,6 @@ static void test_client_gone(void **state)
 static void prepare_and_apply(struct world *w)
 {
 	core_commit_checked(w->core, p_id(), w->checking, 0);
-	deliver(w);
 	core_commit_applied(w->core, p_id(), w->applying, 0);
 }
 
@@ -185,13 +167,12 @@ static void prepare_and_apply(struct world *w)
 static void test_overtaken(void **state)
 {
 	struct world w;
-	struct core *c = with_persistent(&w, older_alone(&w));
+	struct core *c = with_persistent(&w, node_alone(&w));
 
 	(void)state;
 	commit(c, 1, 1);
 	core_commit_checked(c, p_id(), w.checking, 0);
 	core_client_gone(c, 1);
-	deliver(&w);
 	commit(c, 2, 1);
 	tick_later(&w, 40); /* it may not be refused: the number is not in the file yet */
 	assert_int_equal(w.committed, 0);
@@ -269,36 +250,6 @@ static bool output(struct core *c, uint8_t type, struct packet *last)
 	return has_one;
 }
 
-static void test_with_peer(void **state)
-{
-	struct world w;
-	struct core *c = with_persistent(&w, node_with_peer(&w));
-	struct packet p;
-
-	(void)state;
-	peer_seq = 0;
-	commit(c, 1, 1);
-	core_commit_checked(c, p_id(), w.checking, 0);
-	assert_true(output(c, PACKET_PREPARE, &p));
-	assert_int_not_equal(w.sent[0], MCAST_COMMIT); /* the peer has not prepared */
-	assert_int_equal(input(c, PACKET_DECLINED, p.id, "no", 2, 0), CORE_TAKEN);
-	assert_int_equal(w.committed, 1);
-	assert_int_equal(w.status, COMMIT_REFUSED);
-	assert_true(output(c, PACKET_ABORT, &p));
-
-	commit(c, 1, 1);
-	core_commit_checked(c, p_id(), w.checking, 0);
-	assert_true(output(c, PACKET_PREPARE, &p));
-	assert_int_equal(input(c, PACKET_PREPARED, p.id, NULL, 0, 0), CORE_TAKEN);
-	assert_int_equal(w.sent[0], MCAST_COMMIT);
-	assert_int_equal(input(c, PACKET_APPLIED, p.id, NULL, 0, 0), CORE_TAKEN); /* it is quick */
-	deliver(&w);
-	core_commit_applied(c, p_id(), w.applying, 0);
-	assert_int_equal(w.committed, 2);
-	assert_int_equal(w.status, 0);
-	core_free(c);
-}
-
 static void test_member(void **state)
 {
 	struct world w;
@@ -328,30 +279,37 @@ static void test_member(void **state)
 	core_free(c);
 }
 
-static struct core *with_newest_peer(struct world *w)
+static struct core *with_peer(struct world *w)
 {
 	struct core *c = with_persistent(w, node_with_peer(w));
 
 	peer_seq = 0;
-	c->node[1]->protocol = CORE_PROTOCOL_MAX;
-	core_node_listed(c, c->self, true);
 	return c;
 }
 
-static void test_decided_without_corosync(void **state)
+static void test_with_peer(void **state)
 {
 	struct world w;
-	struct core *c = with_newest_peer(&w);
+	struct core *c = with_peer(&w);
 	struct packet p;
 
 	(void)state;
 	commit(c, 1, 1);
 	core_commit_checked(c, p_id(), w.checking, 0);
 	assert_true(output(c, PACKET_PREPARE, &p));
+	assert_int_equal(input(c, PACKET_DECLINED, p.id, "no", 2, 0), CORE_TAKEN);
+	assert_true(output(c, PACKET_ABORT, &p));
+	assert_int_equal(input(c, PACKET_ABORTED, p.id, NULL, 0, 0), CORE_TAKEN);
+	assert_int_equal(w.committed, 1);
+	assert_int_equal(w.status, COMMIT_REFUSED);
+	w.committed = 0;
+
+	commit(c, 1, 1);
+	core_commit_checked(c, p_id(), w.checking, 0);
+	assert_true(output(c, PACKET_PREPARE, &p));
+	assert_int_equal(w.applying, 0); /* the peer has not prepared */
 	assert_int_equal(input(c, PACKET_PREPARED, p.id, NULL, 0, 0), CORE_TAKEN);
-	assert_int_not_equal(w.sent[0], MCAST_COMMIT);
 	assert_true(output(c, PACKET_DECIDED, &p));
-	assert_true(w.deletes);
 	core_commit_applied(c, p_id(), w.applying, 0);
 	assert_int_equal(w.committed, 0);
 	assert_int_equal(input(c, PACKET_APPLIED, p.id, NULL, 0, 0), CORE_TAKEN);
@@ -363,7 +321,7 @@ static void test_decided_without_corosync(void **state)
 static void test_too_large(void **state)
 {
 	struct world w;
-	struct core *c = with_newest_peer(&w);
+	struct core *c = with_peer(&w);
 	size_t len = CORE_MAX_RECORD + 1;
 	uint8_t *buf = calloc(1, len); /* padding behind the records */
 	struct packet p;
@@ -379,11 +337,6 @@ static void test_too_large(void **state)
 	assert_int_equal(input(c, PACKET_ABORTED, p.id, NULL, 0, 0), CORE_TAKEN);
 	assert_int_equal(w.committed, 1);
 	assert_int_equal(w.status, COMMIT_TOO_LARGE);
-
-	c->node[1]->protocol = PROTOCOL_DECIDED - 1;
-	core_commit(c, 1, 5, p_id(), slice_of(buf, len));
-	assert_int_equal(w.committed, 2);
-	assert_int_equal(w.status, COMMIT_TOO_LARGE);
 	free(buf);
 	core_free(c);
 }
@@ -392,7 +345,7 @@ static void test_too_large(void **state)
 static void test_refused_when_nobody_holds_it(void **state)
 {
 	struct world w;
-	struct core *c = with_newest_peer(&w);
+	struct core *c = with_peer(&w);
 	struct packet p;
 
 	(void)state;
@@ -419,7 +372,7 @@ static void test_refused_when_nobody_holds_it(void **state)
 static void test_declined_here_is_not_sent(void **state)
 {
 	struct world w;
-	struct core *c = with_newest_peer(&w);
+	struct core *c = with_peer(&w);
 	uint8_t buf[256];
 	const struct slice records = records_of(buf, sizeof(buf), p_id(), 1);
 	struct packet p;
@@ -441,7 +394,7 @@ static void test_nothing_changes_after_state(void **state)
 	(void)state;
 	for (int is_held = 0; is_held < 2; is_held++) {
 		struct world w;
-		struct core *c = with_newest_peer(&w);
+		struct core *c = with_peer(&w);
 		struct packet p;
 
 		assert_int_equal(input(c, PACKET_PREPARE, 8, records.p, records.len, 1),
@@ -453,7 +406,7 @@ static void test_nothing_changes_after_state(void **state)
 		assert_int_equal(output(c, PACKET_PREPARED, &p), is_held);
 		assert_int_equal(input(c, PACKET_ABORT, 8, NULL, 0, 0), CORE_TAKEN);
 		assert_false(output(c, PACKET_ABORTED, &p));
-		assert_int_equal(finish_applies(c, db_get(c, p_id())), is_held);
+		assert_int_equal(finish_applies(db_get(c, p_id())), is_held);
 		core_free(c);
 	}
 }
@@ -462,14 +415,13 @@ static void test_nothing_changes_after_state(void **state)
 static void test_view_changes(void **state)
 {
 	struct world w;
-	struct core *c = with_persistent(&w, older_alone(&w));
+	struct core *c = with_persistent(&w, node_alone(&w));
 	struct core_member self = { .pnn = { 0 }, .pid = 1 };
 	uint32_t generation = core_generation(c);
 
 	(void)state;
 	commit(c, 1, 1);
 	core_commit_checked(c, p_id(), w.checking, 0);
-	deliver(&w);
 	core_membership(c, &self, 1, ring);
 	assert_int_not_equal(w.sent[0], MCAST_STATE);
 	core_commit_applied(c, p_id(), w.applying, 0);
@@ -479,20 +431,31 @@ static void test_view_changes(void **state)
 	deliver(&w);
 	plan_in(&w, 1);
 	assert_true(core_generation(c) > generation);
+	core_free(c);
+}
 
-	commit(c, 1, 2);
+/* The decision is made after STATE has reported the file, so it does not count. The commit is settled. */
+static void test_view_changes_before_the_decision(void **state)
+{
+	struct world w;
+	struct core *c = with_peer(&w);
+	struct packet p;
+
+	(void)state;
+	commit(c, 1, 1);
 	core_commit_checked(c, p_id(), w.checking, 0);
-	core_membership(c, &self, 1, ring); /* COMMIT is under way, and dropped */
-	deliver(&w);
-	plan_in(&w, 1);
-	assert_int_equal(w.committed, 1);
-	assert_int_equal(w.sent[0], MCAST_COMMIT); /* the new generation is noted first */
-	deliver(&w);
+	assert_true(output(c, PACKET_PREPARE, &p));
+	view_restart(c, "a test");
+	assert_int_equal(input(c, PACKET_PREPARED, p.id, NULL, 0, 0), CORE_TAKEN);
+	assert_int_equal(w.applying, 0);
+	peer_leaves(&w);
+	assert_int_equal(w.committed, 0);
+	assert_int_not_equal(w.applying, 0); /* the new generation is noted first */
 	assert_int_equal(w.applied_len, 0);
 	assert_int_equal(w.becomes.generation, core_generation(c));
-	assert_int_equal(w.becomes.seq, 1);
+	assert_int_equal(w.becomes.seq, 0);
 	core_commit_applied(c, p_id(), w.applying, 0);
-	assert_int_equal(w.committed, 2);
+	assert_int_equal(w.committed, 1);
 	assert_int_equal(w.status, COMMIT_VIEW_CHANGED);
 	core_free(c);
 }
@@ -508,7 +471,6 @@ static void test_sends(void **state)
 	peer_seq = 0;
 	assert_int_equal(input(c, PACKET_PULL, 77, NULL, 0, 0), CORE_TAKEN);
 	assert_int_equal(w.sending, 77);
-	assert_false(w.is_paced); /* that peer is of an older release */
 	assert_int_equal(core_transfer_part(c, p_id(), pnn_of(1), 77, slice_of("x", 1), true),
 			 -ESTALE);
 	assert_int_equal(core_transfer_part(c, p_id(), pnn_of(1),
@@ -596,7 +558,7 @@ static void test_base_is_dropped(void **state)
 static void test_nobody_has_it(void **state)
 {
 	struct world w;
-	struct core *c = older_alone(&w);
+	struct core *c = node_alone(&w);
 	uint8_t buf[256];
 
 	(void)state;
@@ -623,8 +585,6 @@ static void test_nobody_has_it(void **state)
 	w.committed = 0;
 	core_replace(c, 1, 5, p_id(), records_of(buf, sizeof(buf), p_id(), 40));
 	core_commit_checked(c, p_id(), w.checking, 0);
-	assert_int_equal(w.sent[0], MCAST_COMMIT);
-	deliver(&w);
 	assert_true(w.is_whole);
 	assert_int_equal(w.becomes.seq, 52);
 	assert_int_equal(w.noted_of.generation, core_generation(c));
@@ -645,7 +605,7 @@ static void test_nobody_has_it(void **state)
 static void test_nobody_has_it_any_more(void **state)
 {
 	struct world w;
-	struct core *c = older_alone(&w);
+	struct core *c = node_alone(&w);
 	uint8_t buf[256];
 
 	(void)state;
@@ -656,8 +616,7 @@ static void test_nobody_has_it_any_more(void **state)
 	deliver(&w); /* STATE */
 	plan_in(&w, 1);
 	core_replace(c, 1, 5, p_id(), records_of(buf, sizeof(buf), p_id(), 40));
-	core_commit_checked(c, p_id(), w.checking, 0);
-	core_membership(c, both, 1, ring); /* COMMIT of the old view is not delivered */
+	core_membership(c, both, 1, ring); /* before the check has ended */
 	deliver(&w);			   /* STATE */
 	plan_in(&w, 1);
 	assert_int_equal(w.committed, 1);
@@ -672,14 +631,14 @@ int main(void)
 		cmocka_unit_test(test_refused),
 		cmocka_unit_test(test_client_gone),
 		cmocka_unit_test(test_overtaken),
-		cmocka_unit_test(test_with_peer),
 		cmocka_unit_test(test_member),
-		cmocka_unit_test(test_decided_without_corosync),
+		cmocka_unit_test(test_with_peer),
 		cmocka_unit_test(test_too_large),
 		cmocka_unit_test(test_refused_when_nobody_holds_it),
 		cmocka_unit_test(test_declined_here_is_not_sent),
 		cmocka_unit_test(test_nothing_changes_after_state),
 		cmocka_unit_test(test_view_changes),
+		cmocka_unit_test(test_view_changes_before_the_decision),
 		cmocka_unit_test(test_sends),
 		cmocka_unit_test(test_receives),
 		cmocka_unit_test(test_base_is_dropped),

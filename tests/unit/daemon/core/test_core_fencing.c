@@ -350,7 +350,6 @@ static struct core *two_wait_for_third(struct world *w)
 	core_quorum(c, true, ring, two_nodes, 2);
 	core_membership(c, both, 2, ring);
 	states_of(&s, w, REASON_NONE);
-	s.theirs[9 + 8 + 4 + LOW_U32] = CORE_PROTOCOL_MAX;
 	states_in(c, &s);
 	return c;
 }

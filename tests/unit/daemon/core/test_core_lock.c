@@ -373,7 +373,6 @@ static struct core *leader_that_checks(struct world *w)
 {
 	struct core *c = node_with_peer(w);
 
-	view_member(c, pnn_of(1))->protocol_max = CORE_PROTOCOL_MAX;
 	c->config.has_lock = true;
 	core_tick(c);
 	core_reclock_result(c, CORE_RECLOCK_HELD, (struct core_reclock_id){ 0 }, "");
@@ -405,21 +404,6 @@ static void test_steps_down_in_time(void **state)
 		assert_int_equal(reason_of(c), REASON_NONE);
 		core_free(c);
 	}
-}
-
-/* As the leader that one would keep all waiting for a lock that may be broken everywhere */
-static void test_leads_on_beside_release_0_1(void **state)
-{
-	struct world w;
-	struct core *c = leader_that_checks(&w);
-
-	(void)state;
-	view_member(c, pnn_of(1))->protocol_max = 5;
-	assert_non_null(core_step_down(c));
-	core_reclock_result(c, CORE_RECLOCK_ERROR, (struct core_reclock_id){ 0 }, "unmounted");
-	assert_int_not_equal(w.sent[0], MCAST_RESTART);
-	assert_non_null(strstr(c->membership->gate[CORE_GATE_LOCK].text, "unmounted"));
-	core_free(c);
 }
 
 /* Two joiners share another lock than the only active node. It makes way, unless its commits would be lost. */
@@ -535,7 +519,6 @@ int main(void)
 		cmocka_unit_test(test_taken_too_late),
 		cmocka_unit_test(test_busy_lock_is_not_passed_on),
 		cmocka_unit_test(test_steps_down_in_time),
-		cmocka_unit_test(test_leads_on_beside_release_0_1),
 		cmocka_unit_test(test_odd_leader_leaves),
 		cmocka_unit_test(test_no_step_down_in_a_minority),
 		cmocka_unit_test(test_answer_behind_the_plan),

@@ -182,8 +182,8 @@ static void peer_tells(struct core *c, uint32_t generation, const char *name, ui
 	writer_u8(&w, MCAST_STATE);
 	writer_u64(&w, c->view->group);
 	writer_u64(&w, PEER_BOOT);
-	writer_u32(&w, CORE_PROTOCOL_MIN);
-	writer_u32(&w, CORE_PROTOCOL_MIN);
+	writer_u32(&w, CORE_PROTOCOL_READABLE);
+	writer_u32(&w, CORE_PROTOCOL);
 	writer_u32(&w, generation);
 	writer_u32(&w, generation);
 	writer_u8(&w, 0);
@@ -207,6 +207,7 @@ static void peer_tells(struct core *c, uint32_t generation, const char *name, ui
 	writer_text(&w, name);
 	writer_zero(&w, 17); /* its content: new */
 	core_multicast(c, pnn_of(1), 9, slice_of(buf, w.len));
+	links_in(c);
 }
 
 /* Its own STATE, of a view with the peer, which tells this */
@@ -324,8 +325,8 @@ static void test_other_version(void **state)
 static void test_numbers(void **state)
 {
 	(void)state;
-	assert_int_equal(CORE_PROTOCOL_MIN, 2);
-	assert_int_equal(CORE_PROTOCOL_MAX, 14);
+	assert_int_equal(CORE_PROTOCOL_READABLE, 2);
+	assert_int_equal(CORE_PROTOCOL, 14);
 	assert_int_equal(PACKET_ACK, 1);
 	assert_int_equal(PACKET_LOCATION, 11);
 	assert_int_equal(PACKET_FOREIGN, 16);
@@ -336,6 +337,7 @@ static void test_numbers(void **state)
 	assert_int_equal(PACKET_PROBE, 39);
 	assert_int_equal(PACKET_ECHOED, 41);
 	assert_int_equal(MCAST_STATE, 1);
+	assert_int_equal(MCAST_ACCEPT, 9);
 	assert_int_equal(MCAST_VOTE, 12);
 	assert_int_equal(MCAST_LINKS, 13);
 	assert_int_equal(MCAST_WIPE, 14);

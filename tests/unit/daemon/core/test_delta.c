@@ -34,7 +34,6 @@ static struct core *end_new(struct world *w)
 	struct core *c = node_with_peer(w);
 
 	session_reset(session_of(c));
-	c->node[1]->protocol_max = CORE_PROTOCOL_MAX;
 	return c;
 }
 
@@ -181,9 +180,6 @@ static void test_what_goes_as_it_is(void **state)
 	}
 	for (int i = 0; i < 2; i++)
 		assert_int_equal(move(1, 16 * MIB), GRANT_BYTES + 16 * MIB);
-	sender->node[1]->protocol_max = PROTOCOL_DELTA - 1;
-	for (int i = 0; i < 2; i++)
-		assert_int_equal(move(1, TYPICAL), GRANT_BYTES + TYPICAL);
 	assert_null(session_of(receiver)->delta);
 }
 

@@ -108,7 +108,6 @@ static struct peer *peer_begin(void)
 
 	memset(&p, 0, sizeof(p));
 	p.c = node_with_peer(&p.w);
-	p.c->node[1]->protocol = CORE_PROTOCOL_MAX; /* that world's peer is of an older version */
 	for (unsigned int i = 0;; i++) {
 		snprintf(key, sizeof(key), "key%u", i);
 		p.call = call_of(p.c, key);
@@ -418,26 +417,6 @@ static void test_by_hand(void **state)
 	core_free(p->c);
 }
 
-/* One of an older version is not asked, which it would not understand */
-static void test_old_peer(void **state)
-{
-	struct peer *p = peer_begin_owned();
-	struct packet ask, grant;
-
-	(void)state;
-	p->c->node[1]->protocol = CORE_PROTOCOL_MIN;
-	core_leave(p->c, TIMEOUT_MS);
-	pass_reads(p);
-	assert_true(peer_hears(p, PACKET_GRANT, &grant));
-	time_goes(p, 100);
-	pass_reads(p);
-	time_goes(p, 100);
-	assert_int_equal(p->w.drain_end, CORE_DRAIN_DONE);
-	assert_int_equal(p->w.drains, 1);
-	assert_false(peer_hears(p, PACKET_DRAIN, &ask));
-	core_free(p->c);
-}
-
 /* A node whose disk refuses writes declines all commits, so it must not stay for a peer that an admin drains */
 static void test_short_beside_a_peer(void **state)
 {
@@ -508,7 +487,6 @@ int main(void)
 		cmocka_unit_test(test_answer),
 		cmocka_unit_test(test_by_hand),
 		cmocka_unit_test(test_short_beside_a_peer),
-		cmocka_unit_test(test_old_peer),
 		cmocka_unit_test(test_rsn_at_its_end),
 		cmocka_unit_test(test_kept_chain),
 		cmocka_unit_test(test_peer_takes_nothing),

@@ -409,9 +409,9 @@ static void test_malformed_packets(void **state)
 static void test_multicasts_without_their_fields(void **state)
 {
 	static const uint8_t cases[] = { MCAST_TRIED,	MCAST_LOCK_FAILED, MCAST_ACTIVATE,
-					 MCAST_ACCEPT,	MCAST_COMMIT,	   MCAST_LINKS,
-					 MCAST_HISTORY, MCAST_BEGIN,	   MCAST_FENCER,
-					 MCAST_FLOORS,	MCAST_WITNESS,	   MCAST_LOSS };
+					 MCAST_ACCEPT,	MCAST_LINKS,	   MCAST_HISTORY,
+					 MCAST_BEGIN,	MCAST_FENCER,	   MCAST_FLOORS,
+					 MCAST_WITNESS, MCAST_LOSS };
 	struct core *c = watched(node_with_peer(&w));
 	unsigned int multicasts;
 
@@ -527,18 +527,15 @@ static void test_settled_commit_leaves_a_foreign_name(void **state)
 	struct core *c = node_alone(&w);
 
 	(void)state;
-	c->config.protocol = c->node[0]->protocol = PROTOCOL_DECIDED - 1;
 	w.content.tag = 5;
 	watched(c);
 	deliver(&w); /* RESTART, to report what the file has */
 	deliver(&w);
 	plan_in(&w, 1);
-	core_commit(c, 1, 1, P_ID, records_of(8));
-	core_commit_checked(c, P_ID, w.checking, 0);
-	core_membership(c, both, 1, ring); /* COMMIT is under way, and dropped */
+	core_replace(c, 1, 1, P_ID, records_of(8));
+	core_membership(c, both, 1, ring); /* before its check has ended */
 	deliver(&w);
 	plan_in(&w, 1);
-	deliver(&w);
 	assert_int_not_equal(w.applying, 0);
 	assert_true(content_is_same(&w.becomes, &w.content));
 	core_free(c);

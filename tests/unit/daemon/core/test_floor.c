@@ -522,7 +522,6 @@ static void test_witness_of_a_node_that_was_kept_out(void **state)
 		t->generation = PEER_GENERATION - 1;
 		own = floor_table_encode(t);
 		c->floors->gate.witness = t;
-		view_member(c, pnn_of(1))->protocol_max = CORE_PROTOCOL_MAX;
 		peer_keeps_out(c, why[i]);
 		core_free(c);
 		c = started_with(&w, &older, slice_of(before.saved.bytes, before.saved.len),
@@ -567,9 +566,6 @@ static void test_loss_is_accepted_and_forgotten(void **state)
 	plan_in(&w, 1);
 	assert_int_equal(core_accept_loss(c, P_ID + 1), -ENOENT);
 	assert_int_equal(core_forget_loss(c, CORE_ALL_DBS), -ENOENT);
-	c->node[0]->protocol = PROTOCOL_FLOOR - 1;
-	assert_int_equal(core_accept_loss(c, P_ID), -EOPNOTSUPP);
-	c->node[0]->protocol = CORE_PROTOCOL_MAX;
 	loss_deliver(c, 0, P_ID);
 	assert_true(content_is_same(&core_floor(c, 0)->given_up.version, &newest));
 	assert_false(content_is_set(&core_floor(c, 0)->floor.version));

@@ -259,21 +259,6 @@ static void test_history_in_parts(void **state)
 	assert_int_equal(view_member(c, PEER)->pasts[1].db_id, 8);
 }
 
-/* A COMMIT that this node has not prepared would end the engine */
-static void test_commit_of_no_persistent_database(void **state)
-{
-	(void)state;
-	for (uint32_t is_unknown = 0; is_unknown < 2; is_unknown++) {
-		struct writer m = mcast_begin(c, MCAST_COMMIT, 17);
-
-		writer_u32(&m, core_generation(c));
-		writer_u32(&m, A_ID + is_unknown);
-		writer_u64(&m, 1);
-		peer_multicast(c, &m);
-		assert_int_equal(w.retired, 0);
-	}
-}
-
 /* The first plan that is delivered is a promise */
 static void test_second_plan(void **state)
 {
@@ -382,7 +367,6 @@ int main(void)
 		TEST(test_message_to_the_active),
 		TEST(test_truncated_state),
 		TEST(test_history_in_parts),
-		TEST(test_commit_of_no_persistent_database),
 		TEST(test_second_plan),
 		TEST(test_two_engines_of_one_node),
 		TEST(test_no_eviction_without_a_readable_state),

@@ -55,7 +55,7 @@ static bool has_said_links(const struct world *w, bool is_cut, bool is_due)
 	return w->sent[0] == MCAST_LINKS && w->sent[9] == is_due && w->sent[10 + LOW_U32] == is_cut;
 }
 
-/* node2, of this version, has told its STATE */
+/* node2 has told its STATE */
 static struct core *with_joiner(struct world *w, uint8_t verdict)
 {
 	struct core *c = node_alone(w);
@@ -65,8 +65,7 @@ static struct core *with_joiner(struct world *w, uint8_t verdict)
 	core_tick(c);
 	core_membership(c, both, 2, ring);
 	states_of(&s, w, verdict);
-	s.theirs[9 + 8 + 4 + LOW_U32] = CORE_PROTOCOL_MAX;
-	states_in(c, &s);
+	states_only_in(c, &s);
 	return c;
 }
 
@@ -95,8 +94,7 @@ static struct core *both_joining(struct world *w)
 	core_quorum(c, true, ring, (const struct pnn[]){ { 0 }, { 1 } }, 2);
 	core_membership(c, both, 2, ring);
 	states_of(&s, w, REASON_NONE);
-	s.theirs[9 + 8 + 4 + LOW_U32] = CORE_PROTOCOL_MAX;
-	states_in(c, &s);
+	states_only_in(c, &s);
 	return c;
 }
 
@@ -257,22 +255,6 @@ static void test_silence_is_reported(void **state)
 	core_free(c);
 }
 
-static void test_old_peer(void **state)
-{
-	struct world w;
-	struct core *c = node_with_peer(&w);
-	uint64_t next = c->node[1]->session.next_seq;
-
-	(void)state;
-	c->config.peer_timeout_ms = PEER_TIMEOUT;
-	wait_said_while(&w, PEER_TIMEOUT, true);
-	core_membership(c, both, 2, (struct core_ring){ { 1 }, ring.seq + 4 });
-	wait_said_while(&w, PEER_TIMEOUT, true);
-	assert_true(c->node[1]->is_connected);
-	assert_int_equal(c->node[1]->session.next_seq, next);
-	core_free(c);
-}
-
 /* Whoever is named says so too, unless it is not named any more after a while */
 static void test_named(void **state)
 {
@@ -324,30 +306,9 @@ static void test_tried_for_nothing(void **state)
 	writer_u64(&tried, c->view->digest);
 	writer_u32(&tried, 0);
 	writer_u32(&tried, REASON_NONE);
+	writer_u64(&tried, 0);
 	core_multicast(c, pnn_of(1), 9, slice_of(buf, tried.len));
 	assert_int_equal(view_member(c, pnn_of(1))->kept_out, REASON_TOPOLOGY);
-	core_free(c);
-}
-
-/* A cold start with a node whose release cannot encrypt: it stays out, and the log says why */
-static void test_cannot_encrypt(void **state)
-{
-	struct world w;
-	struct core *c = node_new(&w, 2);
-	struct states s;
-	char text[256];
-
-	(void)state;
-	c->config.encrypts = true;
-	core_quorum(c, true, ring, (const struct pnn[]){ { 0 }, { 1 } }, 2);
-	core_membership(c, both, 2, ring);
-	states_of(&s, &w, REASON_NONE);
-	states_in(c, &s);
-	link_text(c, c->node[1], text, sizeof(text));
-	assert_non_null(strstr(text, "cannot encrypt"));
-	plan_in(&w, 1);
-	assert_true(core_node_is_active(c, pnn_of(0)));
-	assert_int_equal(c->node[1]->kept_out, REASON_NO_LINK);
 	core_free(c);
 }
 
@@ -433,43 +394,6 @@ static void test_joiner_link_keeps_breaking(void **state)
 	core_free(c);
 }
 
-/* Releases 0.1 and 0.2 get as many bytes in packets that they know, and no more until those are acknowledged */
-static void test_probe_for_earlier_release(void **state)
-{
-	struct world w;
-	struct core *c = with_active(&w);
-	const struct session *s = &c->node[1]->session;
-
-	(void)state;
-	c->config.probe_bytes = PROBE_BYTES;
-	c->node[1]->protocol_max = 7;
-	wait_said_while(&w, 100, true);
-	assert_false(wait_said(&w, PEER_TIMEOUT / 2));
-	assert_in_range(unacknowledged_bytes(c), PROBE_BYTES, PROBE_BYTES + CORE_PACKET_HEADER);
-	for (size_t at = s->acked; at < s->end; at += CORE_PACKET_HEADER)
-		assert_int_equal(s->buf[at + 4], PACKET_PROBE);
-	assert_true(probe_has_passed(c, c->node[1]));
-	core_free(c);
-}
-
-/* A member of release 0.2 may report another pair of the same faulty node that much later */
-static void test_verdict_waits_for_earlier_release(void **state)
-{
-	struct world w;
-	struct core *c = with_active(&w);
-
-	(void)state;
-	view_member(c, pnn_of(1))->protocol_max = 7;
-	core_peer_down(c, pnn_of(1));
-	assert_true(wait_said(&w, 2 * PEER_TIMEOUT));
-	deliver(&w);
-	peer_links(c, true, false);
-	assert_false(wait_said(&w, PEER_TIMEOUT - 200));
-	assert_true(wait_said(&w, PEER_TIMEOUT / 4));
-	assert_true(has_said_links(&w, true, true));
-	core_free(c);
-}
-
 /* A LOCK_FAILED makes all members plan anew */
 static void test_next_plan_knows_of_the_missing_link(void **state)
 {
@@ -484,22 +408,6 @@ static void test_next_plan_knows_of_the_missing_link(void **state)
 	peer_multicast(c, &failed);
 	assert_int_equal(view_member(c, pnn_of(1))->kept_out, REASON_NO_LINK);
 	core_free(c);
-}
-
-/* The leader sees only that the link is missing */
-static void test_kept_out_for_encrypting(void **state)
-{
-	(void)state;
-	for (int encrypts = 0; encrypts < 2; encrypts++) {
-		struct world w;
-		struct core *c = node_joining(&w);
-
-		c->config.encrypts = encrypts;
-		peer_keeps_out(c, REASON_NO_LINK);
-		peer_accepts(c);
-		assert_int_equal(reason_of(c), encrypts ? REASON_CANNOT_ENCRYPT : REASON_NO_LINK);
-		core_free(c);
-	}
 }
 
 /* Both nodes get a new one. The transport hears of the peer's, and the session stays. */
@@ -534,17 +442,12 @@ int main(void)
 		cmocka_unit_test(test_named),
 		cmocka_unit_test(test_idle_pair),
 		cmocka_unit_test(test_silence_is_reported),
-		cmocka_unit_test(test_old_peer),
 		cmocka_unit_test(test_own_pause),
 		cmocka_unit_test(test_tried_for_nothing),
-		cmocka_unit_test(test_cannot_encrypt),
 		cmocka_unit_test(test_large_lost_one_way),
 		cmocka_unit_test(test_joiner_waits_for_echo),
 		cmocka_unit_test(test_joiner_link_keeps_breaking),
-		cmocka_unit_test(test_probe_for_earlier_release),
-		cmocka_unit_test(test_verdict_waits_for_earlier_release),
 		cmocka_unit_test(test_next_plan_knows_of_the_missing_link),
-		cmocka_unit_test(test_kept_out_for_encrypting),
 		cmocka_unit_test(test_new_addresses),
 	};
 

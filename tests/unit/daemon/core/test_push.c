@@ -453,17 +453,16 @@ static void test_commit_waits(void **state)
 	pushed = heard(c, PACKET_PUSH);
 	core_commit(c, 1, 5, p_id, slice_of(buf, r.len));
 	core_commit_checked(c, p_id, w.checking, 0);
-	w.sent[0] = 0;
 	assert_int_equal(heard(c, PACKET_PREPARE).type, 0); /* the peer lacks what was pushed */
 	push(c, RSN + 1, "later");			    /* it takes the place of the first */
 	later = heard(c, PACKET_PUSH);
 	peer_has(c, pushed.ticket);
 	assert_int_equal(heard(c, PACKET_PREPARE).type, 0);
 	peer_has(c, later.ticket);
-	assert_int_equal(w.sent[0], 0);
+	assert_int_equal(w.applying, 0);
 	say(c, &(struct packet){
 		   .type = PACKET_PREPARED, .db_id = p_id, .id = heard(c, PACKET_PREPARE).id });
-	assert_int_equal(w.sent[0], MCAST_COMMIT);
+	assert_int_not_equal(w.applying, 0);
 	core_free(c);
 }
 

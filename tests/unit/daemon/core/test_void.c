@@ -17,7 +17,6 @@ static struct core *begin(struct world *w)
 {
 	struct core *c = node_with_peer(w);
 
-	c->node[1]->protocol = PROTOCOL_VOID;
 	w->has_record = true;
 	w->header = (struct record_header){ .rsn = RSN, .flags = RECORD_MIGRATED_WITH_DATA };
 	w->record_len = 5;
@@ -87,23 +86,6 @@ static void test_unsent(void **state)
 	expect_unsent(&w, DB, (struct record_header){ .rsn = RSN }); /* it never moved */
 	expect_unsent(&w, DB, (struct record_header){ .rsn = RSN + 1, .flags = w.header.flags });
 	expect_unsent(&w, DB + 1, w.header);
-	c->node[1]->protocol = PROTOCOL_VOID - 1;
-	expect_unsent(&w, DB, w.header);
-	core_free(c);
-}
-
-/* A push is sent again in the next generation, to a member that may know VOID */
-static void test_push_beside_an_older_peer(void **state)
-{
-	struct world w;
-	struct core *c = begin(&w);
-
-	(void)state;
-	c->node[1]->protocol = PROTOCOL_VOID - 1;
-	assert_int_equal(core_push(c, DB, KEY, &w.header, slice_of("old", 3)), 0);
-	core_emptied(c, DB, KEY, &w.header);
-	assert_int_equal(sent_to_peer(&w, PACKET_VOID).n, 0);
-	assert_int_equal(c->count.voids_pending, 1);
 	core_free(c);
 }
 
@@ -169,8 +151,9 @@ static void test_receiver(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_unsent),	 cmocka_unit_test(test_push_beside_an_older_peer),
-		cmocka_unit_test(test_round),	 cmocka_unit_test(test_silent_peer),
+		cmocka_unit_test(test_unsent),
+		cmocka_unit_test(test_round),
+		cmocka_unit_test(test_silent_peer),
 		cmocka_unit_test(test_receiver),
 	};
 

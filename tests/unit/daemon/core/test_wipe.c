@@ -89,8 +89,6 @@ static void test_wipe_with_peer(void **state)
 	struct core *c = node_with_peer_recovered(&w);
 
 	(void)state;
-	assert_int_equal(core_wipe(c, a_id()), -EOPNOTSUPP);
-	view_member(c, pnn_of(1))->protocol_max = 4;
 	assert_int_equal(core_wipe(c, a_id()), -EINPROGRESS);
 	deliver(&w);
 	core_db_frozen(c, a_id());
@@ -227,7 +225,6 @@ static void test_no_wipe_beside_another_version(void **state)
 	(void)state;
 	peer_joins(&w, REASON_TOPOLOGY);
 	core_sweep_end(c, a_id(), core_generation(c));
-	view_member(c, pnn_of(1))->protocol_max = CORE_PROTOCOL_MAX;
 	assert_int_equal(core_wipe(c, a_id()), -EINPROGRESS);
 	view_member(c, pnn_of(1))->is_compatible = false;
 	assert_int_equal(core_wipe(c, a_id()), -EOPNOTSUPP);

@@ -44,7 +44,7 @@ static bool is_over(struct world *w)
 
 static struct slice dump(struct world *w)
 {
-	store_transfer_send(&w->engine, P, 1, 77, true);
+	store_transfer_send(&w->engine, P, 1, 77);
 	assert_true(run_for(w, is_over, WAIT_MS));
 	return slice_of(w->core.part, w->core.part_len);
 }

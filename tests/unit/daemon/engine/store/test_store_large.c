@@ -92,7 +92,7 @@ static void the_source_waits_for_the_receiver(void **state)
 	size_t taken = 0;
 
 	fill(w);
-	store_transfer_send(&w->engine, P, 1, 77, true);
+	store_transfer_send(&w->engine, P, 1, 77);
 	for (;;) {
 		assert_true(run_for(w, is_idle, WAIT_MS));
 		assert_in_range(w->core.part_len, taken + 1, taken + 10 * (size_t)MIB);
@@ -116,8 +116,12 @@ static void a_worker_that_is_killed_sends_nothing_twice(void **state)
 
 	fill(w);
 	w->core.kills_at = 2 * MIB + MIB / 2;
-	store_transfer_send(&w->engine, P, 1, 77, false);
-	assert_true(run_for(w, is_dumped, WAIT_MS));
+	store_transfer_send(&w->engine, P, 1, 77);
+	for (size_t taken = 0; !w->core.has_all; taken = w->core.part_len) {
+		store_transfer_taken(&w->engine, P, 1, 77, taken);
+		assert_true(run_for(w, is_idle, WAIT_MS));
+		assert_true(w->core.part_len > taken);
+	}
 	assert_int_equal(w->core.kills_at, 0);
 	receive(w, false);
 }

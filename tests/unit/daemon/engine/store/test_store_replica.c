@@ -91,7 +91,7 @@ static void test_transfer(void **state)
 
 	assert_int_equal(store_db_open(&w->engine, P, "p.tdb", DB_PERSISTENT), 0);
 	apply(w, records_of(buf, sizeof(buf), 1, "one", 3), 9, 7);
-	store_transfer_send(&w->engine, P, 1, 77, true);
+	store_transfer_send(&w->engine, P, 1, 77);
 	assert_true(run_for(w, is_dumped, WAIT_MS));
 	apply(w, records_of(buf, sizeof(buf), 2, "other", 4), 10, 8);
 	store_transfer_receive(&w->engine, P, 80, slice_of("of an older one", 15), false);

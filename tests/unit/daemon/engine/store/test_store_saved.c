@@ -30,7 +30,7 @@ static void test_saved(void **state)
 
 	assert_int_equal(opened(w).tag, 0);
 	assert_int_equal(apply(w, 1, 9, 7), 0);
-	store_transfer_send(&w->engine, P, 1, 77, true);
+	store_transfer_send(&w->engine, P, 1, 77);
 	assert_true(run_for(w, is_dumped, WAIT_MS));
 	records = slice_of(w->core.part, w->core.part_len);
 	/* of the same records no copy is needed, whatever their name */
@@ -80,7 +80,7 @@ static void test_saved_names(void **state)
 
 	assert_int_equal(opened(w).tag, 0);
 	assert_int_equal(apply(w, 1, 9, 7), 0);
-	store_transfer_send(&w->engine, P, 1, 77, true);
+	store_transfer_send(&w->engine, P, 1, 77);
 	assert_true(run_for(w, is_dumped, WAIT_MS));
 	for (uint64_t i = 2; i < 10; i++) {
 		assert_int_equal(apply(w, i, 9, 7), 0);
@@ -112,7 +112,7 @@ static void test_saved_once(void **state)
 	not_with_qemu("/proc/PID/syscall has the host's numbers");
 	assert_int_equal(opened(w).tag, 0);
 	assert_int_equal(apply(w, 1, 9, 7), 0);
-	store_transfer_send(&w->engine, P, 1, 77, true);
+	store_transfer_send(&w->engine, P, 1, 77);
 	assert_true(run_for(w, is_dumped, WAIT_MS));
 	assert_int_equal(apply(w, 2, 9, 7), 0);
 	store_db_attached(&w->engine, P);

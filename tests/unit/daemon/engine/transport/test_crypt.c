@@ -35,9 +35,8 @@ static void ends_init(struct ends *e)
 {
 	*e = (struct ends){ .key = { { 1 }, { 2 } } };
 	for (uint32_t i = 0; i < 2; i++) {
-		e->hello[i] = (struct handshake_hello){
-			.version = HANDSHAKE_VERSION, .pnn = i, .to_pnn = 1 - i, .boot_id = 5 + i
-		};
+		e->hello[i] =
+		    (struct handshake_hello){ .pnn = i, .to_pnn = 1 - i, .boot_id = 5 + i };
 		handshake_nonce(&e->hello[i], e->secret[i]);
 	}
 }

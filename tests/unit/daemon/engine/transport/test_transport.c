@@ -332,7 +332,6 @@ static void test_encryption(void **state)
 	assert_true(run_for(w, both_up, WAIT_MS));
 	for (int i = 0; i < 2; i++) {
 		assert_int_equal(link_of(w, i)->crypt != NULL, is_wanted);
-		assert_int_equal(link_of(w, i)->own.version, HANDSHAKE_VERSION);
 		if (is_wanted)
 			assert_int_equal(link_of(w, i)->crypt->is_aes, crypt_has_aes());
 	}
@@ -353,77 +352,10 @@ static void test_broken_frame(void **state)
 	assert_true(run_for(w, all_received, WAIT_MS));
 }
 
-/* Who wants encryption has no connection to a release that cannot, whoever connects; the others
- * speak with it as it does */
-static void test_earlier_release(void **state)
-{
-	struct world *w = *state;
-
-	for (int old = 0; old < 2; old++) {
-		struct transport *t = w->node[old].engine.transport;
-		bool is_wanted = w->node[1 - old].engine.transport->encrypts;
-		unsigned int ups = w->node[0].core.ups;
-		struct core_peer about = w->node[old].self, other = w->node[1 - old].self;
-
-		if (t->encrypts)
-			continue;
-		about.can_encrypt = other.can_encrypt = false; /* it knows no other version */
-		tell(w, old, &other);
-		tell(w, 1 - old, &about);
-		assert_int_equal(run_for(w, both_up, is_wanted ? 200 : WAIT_MS), !is_wanted);
-		assert_int_equal(w->node[0].core.ups, ups + !is_wanted);
-		if (!is_wanted)
-			assert_int_equal(link_of(w, old)->theirs.version, HANDSHAKE_PLAIN);
-		for (int i = 0; i < 2; i++) {
-			if (w->node[i].core.is_up)
-				core_peer_down(&w->node[i].core, pnn_of((uint32_t)(1 - i)));
-			tell(w, i, NULL);
-		}
-		assert_false(run_for(w, never, 20));
-	}
-}
-
-/* The default keeps no such release out, and says what that costs */
-static void test_earlier_release_by_default(void **state)
-{
-	struct world *w = *state;
-
-	for (int i = 0; i < 2; i++) {
-		struct core_peer other = w->node[1 - i].self;
-
-		w->node[i].options.is_set[OPTION_encrypt] = false;
-		assert_null(transport_tcp.exposure(&w->node[i].engine));
-		other.can_encrypt = false;
-		tell(w, i, &other);
-	}
-	assert_true(run_for(w, both_up, WAIT_MS));
-	for (int i = 0; i < 2; i++)
-		assert_int_equal(transport_tcp.exposure(&w->node[i].engine) != NULL,
-				 w->node[i].engine.transport->encrypts);
-}
-
-/* Whose state tells that it can encrypt does not come in as who cannot */
-static void test_no_older_version(void **state)
-{
-	struct world *w = *state;
-
-	for (int liar = 0; liar < 2; liar++) {
-		struct core_peer other = w->node[1 - liar].self;
-
-		other.can_encrypt = false;
-		tell(w, liar, &other);
-		tell(w, 1 - liar, &w->node[liar].self);
-		assert_false(run_for(w, both_up, 200));
-		assert_int_equal(w->node[0].core.ups + w->node[1].core.ups, 0);
-		tell(w, 0, NULL);
-		tell(w, 1, NULL);
-	}
-}
-
 static void test_mac(void **state)
 {
-	struct handshake_hello a = { .version = 1, .pnn = 0, .to_pnn = 1, .boot_id = 5 };
-	struct handshake_hello b = { .version = 1, .pnn = 1, .to_pnn = 0, .boot_id = 6 };
+	struct handshake_hello a = { .pnn = 0, .to_pnn = 1, .boot_id = 5 };
+	struct handshake_hello b = { .pnn = 1, .to_pnn = 0, .boot_id = 6 };
 	uint8_t ka[CORE_KEY_SIZE] = { 1 }, kb[CORE_KEY_SIZE] = { 2 };
 	uint8_t one[HANDSHAKE_MAC], other[HANDSHAKE_MAC];
 
@@ -447,7 +379,7 @@ static void test_route_to_try(void **state)
 	struct cluster_node node = { .pnn = 1, .link = { "10.0.0.1", "10.0.1.1", "10.0.2.1" } };
 	struct cluster cluster = { .nodes = &node, .nodes_n = 1 };
 	struct engine e = { .cluster = &cluster };
-	struct core_peer peer = { .inc.pnn = { 1 }, .address = "10.0.0.1", .follows_links = true };
+	struct core_peer peer = { .inc.pnn = { 1 }, .address = "10.0.0.1" };
 
 	(void)state;
 	for (uint32_t tries = 0; tries < 6; tries++) {
@@ -458,17 +390,12 @@ static void test_route_to_try(void **state)
 		cluster.links_down[1] = 7;
 		assert_int_equal(cluster_route_to_try(&e, &peer, tries), tries % 3);
 	}
-	/* Link 0 is removed. Who keeps its address has it from the option, unless its release is older. */
+	/* Link 0 is removed. Who keeps its address has it from the option. */
 	cluster.links_down[1] = 0;
 	node.link[0][0] = '\0';
 	assert_int_equal(cluster_route_to_try(&e, &peer, 1), CLUSTER_NO_LINK);
 	assert_true(cluster_address_is_up(&e, &peer, "10.0.0.1"));
 	assert_false(cluster_address_is_up(&e, &peer, "10.0.1.1"));
-	peer.follows_links = false;
-	assert_int_equal(cluster_route_to_try(&e, &peer, 0), 1);
-	assert_int_equal(cluster_route_to_try(&e, &peer, 1), 2);
-	assert_int_equal(cluster_route_to_try(&e, &peer, 2), CLUSTER_NO_LINK);
-	assert_false(cluster_address_is_up(&e, &peer, "10.0.0.1"));
 }
 
 static void links_set(struct world *w, const char *link0, const char *link1)
@@ -515,20 +442,6 @@ static void test_link_replaced(void **state)
 	assert_true(run_for(w, is_on_second_link, WAIT_MS));
 }
 
-/* A peer of release 0.2 connects, and notices nothing: the other end closes the connection */
-static void test_link_replaced_earlier_release(void **state)
-{
-	struct world *w = *state;
-
-	w->node[0].self.follows_links = w->node[1].self.follows_links = false;
-	introduce(w);
-	assert_true(run_for(w, both_up, WAIT_MS));
-	links_set(w, "", "127.0.0.2");
-	links_reload(w, 1);
-	assert_false(w->node[1].core.is_up);
-	assert_true(run_for(w, is_on_second_link, WAIT_MS));
-}
-
 static void test_timeout_changes(void **state)
 {
 	struct world *w = *state;
@@ -553,43 +466,21 @@ static void test_timeout_changes(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_mac),
-		cmocka_unit_test(test_route_to_try),
-		WORLD(test_link_replaced),
-		WORLD(test_link_replaced_earlier_release),
-		WORLD(test_timeout_changes),
-		WORLD(test_handshake),
-		WORLD(test_framing),
-		WORLD(test_late_introduction),
-		WORLD(test_wrong_key),
-		WORLD(test_wrong_incarnation),
-		WORLD(test_hold),
-		WORLD(test_reconnect),
-		WORLD(test_replaced),
-		WORLD(test_malformed_packet),
-		WORLD(test_stranger),
-		WORLD(test_silent_strangers),
-		WORLD(test_flood),
-		WORLD(test_encryption),
-		FIRST(test_earlier_release_by_default),
-		SECOND(test_earlier_release_by_default),
-		FIRST(test_encryption),
-		SECOND(test_encryption),
-		ENCRYPTED(test_encryption),
-		WORLD(test_earlier_release),
-		FIRST(test_earlier_release),
-		SECOND(test_earlier_release),
-		WORLD(test_no_older_version),
-		ENCRYPTED(test_handshake),
-		FIRST(test_framing),
-		SECOND(test_framing),
-		ENCRYPTED(test_late_introduction),
-		ENCRYPTED(test_wrong_key),
-		ENCRYPTED(test_hold),
-		ENCRYPTED(test_reconnect),
-		ENCRYPTED(test_malformed_packet),
-		ENCRYPTED(test_stranger),
-		ENCRYPTED(test_broken_frame),
+		cmocka_unit_test(test_mac),    cmocka_unit_test(test_route_to_try),
+		WORLD(test_link_replaced),     WORLD(test_timeout_changes),
+		WORLD(test_handshake),	       WORLD(test_framing),
+		WORLD(test_late_introduction), WORLD(test_wrong_key),
+		WORLD(test_wrong_incarnation), WORLD(test_hold),
+		WORLD(test_reconnect),	       WORLD(test_replaced),
+		WORLD(test_malformed_packet),  WORLD(test_stranger),
+		WORLD(test_silent_strangers),  WORLD(test_flood),
+		WORLD(test_encryption),	       FIRST(test_encryption),
+		SECOND(test_encryption),       ENCRYPTED(test_encryption),
+		ENCRYPTED(test_handshake),     FIRST(test_framing),
+		SECOND(test_framing),	       ENCRYPTED(test_late_introduction),
+		ENCRYPTED(test_wrong_key),     ENCRYPTED(test_hold),
+		ENCRYPTED(test_reconnect),     ENCRYPTED(test_malformed_packet),
+		ENCRYPTED(test_stranger),      ENCRYPTED(test_broken_frame),
 	};
 
 	return sodium_init() < 0 ? 1 : cmocka_run_group_tests(tests, NULL, NULL);

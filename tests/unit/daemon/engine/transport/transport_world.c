@@ -191,7 +191,6 @@ int world_open(void **state, const struct transport_ops *ops, const bool encrypt
 			.address = "127.0.0.1",
 			.port = free_port(),
 			.peer_timeout_ms = 2000,
-			.encrypts = encrypts[i],
 		};
 
 		memset(config.key, 0x40 + (int)i, sizeof(config.key));
@@ -211,7 +210,6 @@ int world_open(void **state, const struct transport_ops *ops, const bool encrypt
 		n->engine.transport_ops = ops;
 		n->self.inc = config.self;
 		n->self.port = config.port;
-		n->self.can_encrypt = n->self.follows_links = true;
 		strcpy(n->self.address, config.address);
 		memcpy(n->self.key, config.key, sizeof(config.key));
 		assert_int_equal(ops->open(&n->engine, &config), 0);

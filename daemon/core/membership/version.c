@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-3.0-or-later */
+/*
+ * version.c: members whose release is too old to share a generation with this node.
+ *
+ * Such a member does not know that, and plans as if all were alike. So its STATE is read all the same: otherwise the two
+ * sides would disagree about who is active and who leads, and a joiner would have the active nodes fenced as lost.
+ *
+ * Whoever serves goes on. If today's release is active, it leads, and keeps the old joiner out. In any other case the old
+ * member might lead, and would let this node in, so this node leaves before the first gate.
+ */
+#include <stdio.h>
+#include "membership.h"
+
+void version_read(struct member *m, uint32_t lowest, uint32_t highest)
+{
+	m->is_readable = lowest <= CORE_PROTOCOL && highest >= CORE_PROTOCOL_READABLE;
+	m->is_compatible = m->is_readable && highest >= CORE_PROTOCOL;
+}
+
+bool version_check(struct core *c)
+{
+	const struct member *old = nullptr;
+	bool is_served_here = false;
+	char text[GATE_TEXT_SIZE];
+
+	VIEW_EACH (m, c->view) {
+		is_served_here |= m->is_compatible && !m->is_joiner;
+		if (m->is_readable && !m->is_compatible && (old == nullptr || !m->is_joiner))
+			old = m;
+	}
+	if (old == nullptr)
+		return true;
+	if (is_served_here && old->is_joiner) {
+		core_log(c, CORE_LOG_WARNING,
+			 "a node runs cotdb 0.5 or older, and is kept out; upgrade it | node=%s",
+			 node_label(c, old->pnn).text);
+		return true;
+	}
+	(void)snprintf(text, sizeof(text),
+		       "%.64s runs cotdb 0.5 or older. Upgrade all nodes to 0.7.0 first, or stop "
+		       "cotdb on all nodes and upgrade them together",
+		       node_name(c, old->pnn));
+	c->is_retired = true;
+	c->ops->retire(c->world, REASON_VERSION, text);
+	return false;
+}
