@@ -14,6 +14,7 @@
 #include <stdlib.h>
 #include <time.h>
 #include <libxml/xpath.h>
+#include "daemon/common/options.h"
 
 #define STAMP "restart_stamp"
 
