@@ -572,7 +572,7 @@ void peer_joins(struct world *w, uint8_t verdict)
 	assert_int_equal(core_node_is_active(c, pnn_of(1)), verdict == REASON_NONE);
 }
 
-void peer_leaves(struct world *w)
+void peer_ends(struct world *w)
 {
 	core_revoked(w->core, (struct incarnation){ { 1 }, PEER_BOOT });
 	core_membership(w->core, both, 1, ring);

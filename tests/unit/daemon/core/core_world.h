@@ -98,7 +98,7 @@ void states_in(struct core *c, const struct states *s); /* both of these */
 /* node2 joins, and is kept out unless the verdict is REASON_NONE */
 void peer_joins(struct world *w, uint8_t verdict);
 /* node2's engine has ended, and node1 begins a generation alone */
-void peer_leaves(struct world *w);
+void peer_ends(struct world *w);
 /* Both are active, and have a link */
 struct core *node_with_peer(struct world *w);
 

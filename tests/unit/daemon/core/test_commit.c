@@ -448,13 +448,15 @@ static void test_view_changes_before_the_decision(void **state)
 	view_restart(c, "a test");
 	assert_int_equal(input(c, PACKET_PREPARED, p.id, NULL, 0, 0), CORE_TAKEN);
 	assert_int_equal(w.applying, 0);
-	peer_leaves(&w);
+	peer_ends(&w);
 	assert_int_equal(w.committed, 0);
 	assert_int_not_equal(w.applying, 0); /* the new generation is noted first */
 	assert_int_equal(w.applied_len, 0);
 	assert_int_equal(w.becomes.generation, core_generation(c));
 	assert_int_equal(w.becomes.seq, 0);
 	core_commit_applied(c, p_id(), w.applying, 0);
+	assert_int_equal(w.committed, 0); /* node2 is absent, so the floor has to rise */
+	core_floors_saved(c, 0);
 	assert_int_equal(w.committed, 1);
 	assert_int_equal(w.status, COMMIT_VIEW_CHANGED);
 	core_free(c);

@@ -256,8 +256,9 @@ static void two_joiners_in(struct world *w)
 	w->core->config.has_lock = true;
 	core_membership(w->core, three, 3, ring);
 	states_of(&s, w, REASON_NONE);
-	states_in(w->core, &s);
+	states_only_in(w->core, &s);
 	core_multicast(w->core, pnn_of(2), 9, slice_of(s.theirs, s.len));
+	links_in(w->core);
 }
 
 static void tried_in(struct world *w, uint32_t pnn, enum reason result)
@@ -279,7 +280,7 @@ static void test_refused_by_a_joiner(void **state)
 	tried_in(&w, 2, REASON_NONE);
 	assert_false(admission_is_over(c));
 	assert_int_equal(w.sent[0], MCAST_HELD);
-	tried_in(&w, 1, REASON_NONE); /* release 0.1 tries again, too */
+	tried_in(&w, 1, REASON_NONE);
 	tried_in(&w, 2, REASON_LOCK_NOT_SHARED);
 	assert_true(admission_is_over(c));
 	assert_int_equal(view_member(c, pnn_of(1))->kept_out, REASON_LOCK_NOT_SHARED);
@@ -446,7 +447,7 @@ static void test_no_step_down_in_a_minority(void **state)
 	core_free(c);
 }
 
-/* The plan that keeps the joiner out is on its way. Release 0.1 does not say which file it has tried. */
+/* The plan that keeps the joiner out is on its way */
 static void test_answer_behind_the_plan(void **state)
 {
 	struct world w;
@@ -459,7 +460,7 @@ static void test_answer_behind_the_plan(void **state)
 	assert_int_equal(w.sent[0], MCAST_ACTIVATE);
 	assert_int_equal(view_member(c, pnn_of(1))->kept_out, REASON_ADMISSION_NO_ANSWER);
 	mcast_send_tried(c, c->view->digest, pnn_of(0), REASON_NONE, 0);
-	core_multicast(c, pnn_of(1), 9, slice_of(w.sent, w.sent_len - sizeof(uint64_t)));
+	core_multicast(c, pnn_of(1), 9, slice_of(w.sent, w.sent_len));
 	assert_int_equal(w.sent[0], MCAST_RESTART);
 	core_free(c);
 }

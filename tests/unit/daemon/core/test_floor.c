@@ -171,7 +171,7 @@ static void test_below_the_floor(void **state)
 	}
 }
 
-/* The witness is empty or damaged, or an older release has committed since it was written */
+/* The witness is empty or damaged, or a release without floors has committed since it was written */
 static void test_witness_cannot_vouch(void **state)
 {
 	const struct core_content downgraded = { .generation = 9, .tag = 2, .seq = 6 };
@@ -375,7 +375,7 @@ static void test_hanging_witness_is_reported(void **state)
 	core_free(c);
 }
 
-/* For release 0.4, any empty replica covers the floor of an empty database */
+/* The first records of an empty database raise its floor again */
 static void test_empty_floor_is_not_enough(void **state)
 {
 	struct world w;
@@ -702,7 +702,7 @@ static void test_loss_of_one_database_of_two(void **state)
 }
 
 /* p.tdb is from after the witness and the node's table. Its history begins with that epoch, if there is one. */
-static void assert_floors_after_downgrade(struct core_epoch first, bool is_served)
+static void assert_floors_of_a_table_behind(struct core_epoch first, bool is_served)
 {
 	const struct core_content later = { .generation = 9, .tag = 2, .seq = 6 };
 	struct core_history past = { .epoch = { first }, .n = first.generation != 0 };
@@ -716,22 +716,24 @@ static void assert_floors_after_downgrade(struct core_epoch first, bool is_serve
 	view_member(c, pnn_of(0))->dbs[0].past = &past;
 	t = data_gate_floors(c, &counts_kept_out);
 	assert_int_equal(t->n, 2);
-	assert_int_equal(member_covers(c->view, view_member(c, pnn_of(0)), P_ID,
-				       &floor_find(t, P_ID)->floor.version),
-			 is_served);
+	assert_int_equal(
+	    member_covers(view_member(c, pnn_of(0)), P_ID, &floor_find(t, P_ID)->floor.version),
+	    is_served);
 	assert_int_equal(floor_find(t, jenkins_db_id("q.tdb"))->floor.version.seq, 5);
 	free(t);
 	free(table.p);
 	core_free(c);
 }
 
-static void test_floors_outlast_a_downgrade(void **state)
+static void test_floors_of_a_table_that_is_behind(void **state)
 {
 	(void)state;
-	assert_floors_after_downgrade((struct core_epoch){ 0 }, true);	      /* release 0.1 */
-	assert_floors_after_downgrade((struct core_epoch){ 8, 2, 5 }, true);  /* a short history */
-	assert_floors_after_downgrade((struct core_epoch){ 7, 9, 5 }, true);  /* from the floor */
-	assert_floors_after_downgrade((struct core_epoch){ 7, 4, 5 }, false); /* another cluster */
+	assert_floors_of_a_table_behind((struct core_epoch){ 0 }, false); /* no history */
+	assert_floors_of_a_table_behind((struct core_epoch){ 8, 2, 5 },
+					false);				       /* a short history */
+	assert_floors_of_a_table_behind((struct core_epoch){ 7, 9, 5 }, true); /* from the floor */
+	assert_floors_of_a_table_behind((struct core_epoch){ 7, 4, 5 },
+					false); /* another cluster */
 }
 
 int main(void)
@@ -762,7 +764,7 @@ int main(void)
 		cmocka_unit_test(test_first_witness_is_announced),
 		cmocka_unit_test(test_floor_is_never_above_the_replica),
 		cmocka_unit_test(test_loss_of_one_database_of_two),
-		cmocka_unit_test(test_floors_outlast_a_downgrade),
+		cmocka_unit_test(test_floors_of_a_table_that_is_behind),
 	};
 
 	return cmocka_run_group_tests_name("floor", tests, NULL, NULL);

@@ -25,6 +25,7 @@ static bool wait_said_while(struct world *w, uint64_t ms, bool is_acknowledged)
 		if (is_acknowledged) {
 			s->sent = s->end;
 			session_acked(s, s->next_seq - 1);
+			s->awaits_echo = false;
 		}
 	}
 	return w->multicasts != before;
@@ -224,6 +225,7 @@ static void test_idle_pair(void **state)
 	struct core *c = with_active(&w);
 
 	(void)state;
+	c->config.probe_bytes = PROBE_BYTES;
 	assert_false(wait_said_while(&w, 5 * PEER_TIMEOUT, true));
 	assert_false(wait_said(&w, PEER_TIMEOUT - 200));
 	assert_true(wait_said(&w, PEER_TIMEOUT / 4 + 200));
@@ -231,7 +233,6 @@ static void test_idle_pair(void **state)
 	core_free(c);
 }
 
-/* One of an older version, which could not read it, is sent none, also while the STATE of a new view is not in */
 static uint64_t peer_silent_ms(const struct world *w)
 {
 	struct core_node_status peer;
@@ -246,6 +247,7 @@ static void test_silence_is_reported(void **state)
 	struct core *c = with_active(&w);
 
 	(void)state;
+	c->config.probe_bytes = PROBE_BYTES;
 	wait_said_while(&w, PEER_TIMEOUT, true);
 	assert_int_equal(peer_silent_ms(&w), 0);
 	wait_said(&w, PEER_TIMEOUT / 2);

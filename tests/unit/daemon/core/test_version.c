@@ -7,7 +7,8 @@
 #include "core_peer.h"
 
 /* Offsets in STATE */
-constexpr size_t HIGHEST_LEVEL = 9 + 8 + 4, ACTIVE_GENERATION = HIGHEST_LEVEL + 4 + 4;
+constexpr size_t HIGHEST_LEVEL = 9 + 8 + 4;
+constexpr size_t ACTIVE_GENERATION = HIGHEST_LEVEL + 4 + 4;
 
 static void old_node_appears(struct world *w, uint32_t level, uint32_t active_generation)
 {

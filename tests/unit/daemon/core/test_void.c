@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* test_void.c: what the simulator does not show of R12: its cost, its bounds, older peers and bad input */
+/* test_void.c: what the simulator does not show of R12: its cost, its bounds and bad input */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
