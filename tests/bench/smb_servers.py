@@ -63,16 +63,6 @@ class Server:
     def start_smbd(self) -> None:
         self.on_all("smbd -D && until ss -Hltn sport = 445 | grep -q .; do sleep 0.1; done")
 
-    def upgrade(self, installed: str) -> None:
-        self.stop("smbd")
-        self.stop("winbindd")
-        self.on_all("cotdb --timeout=30s supervisor stop")
-        for node in self.nodes:
-            self.sandbox("install", node, installed)
-        self.sandbox("daemon")
-        self.on_all("winbindd -D")
-        self.start_smbd()
-
     def keep_desktops(self, count: int) -> None:
         """They stay from round to round, since a thousand logins take long."""
         if count and not self.desktops:

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""release.py: the releases that today's code has to agree with, built from the repository's history."""
+"""release.py: the releases, and how one is built from the repository's history. Tests build only the previous one."""
 import atexit
 import fcntl
 import os
@@ -11,15 +11,12 @@ import time
 
 HERE = os.path.dirname(os.path.realpath(__file__))
 sys.path[:0] = [HERE, HERE + "/../cluster", HERE + "/../chaos", HERE + "/../../support"]
-import in_release                                                               # noqa: E402
 from harness import SOURCE, base, build, say, skip                              # noqa: E402
 
 COMMITS = {"0.1": "46be3a9", "0.2": "ed9de02", "0.3": "67e602b", "0.4": "9b676457", "0.5": "0c339b67",
            "0.6": "7a20e6f8", "0.7": "b663ed2e"}
-# A program of clients, which is built with the release's libcotdb
-CREWS = {"0.1": "tests/chaos/crew", "0.2": "tests/chaos/crew", "0.3": "tests/system/chaos/crew",
-         "0.4": "tests/system/chaos/crew", "0.5": "tests/system/chaos/crew", "0.6": "tests/system/chaos/crew",
-         "0.7": "tests/system/chaos/crew"}
+PREVIOUS = max(COMMITS)             # the one with which today's code shares a cluster
+CREW = "tests/system/chaos/crew"    # a program of clients, which is built with that release's libcotdb
 CONFIGURE = [*build.CONFIGURE[:4], "CFLAGS=-Og", "--disable-dependency-tracking"]     # built once, and quickly
 
 
@@ -38,12 +35,9 @@ def extract(commit, directory):
     subprocess.run(["tar", "-x", "-f", "tar"], cwd=directory, check=True)
 
 
-def old_release(version="0.1"):
+def installed(version=PREVIOUS):
     """Where that release is installed. Builds it when it is not, and keeps it: that takes minutes."""
-    commit, crew = COMMITS[version], CREWS[version]
-    has_pacemaker_3 = subprocess.run(["pkg-config", "--atleast-version=3", "pacemaker"], stdin=-3).returncode == 0
-    if has_pacemaker_3 and version == "0.1":    # which does not build with it
-        in_release.move_to("bookworm", [(SOURCE + "/.git",) * 2] * os.path.isdir(SOURCE + "/.git"))
+    commit, crew = COMMITS[version], CREW if version == PREVIOUS else ""
     inst = f"{build.BUILD}/release-{commit}"
     with open(inst + ".lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)
@@ -57,7 +51,8 @@ def old_release(version="0.1"):
                 build.step("autogen.sh", ["./autogen.sh"], directory, log)
                 build.step("configure", ["./configure", *CONFIGURE], directory, log)
                 build.step("make install", [*make, "install"], directory, log)
-                shutil.copy(f"{directory}/{crew}", inst + ".new/crew")
+                if crew:
+                    shutil.copy(f"{directory}/{crew}", inst + ".new/crew")
             os.rename(inst + ".new", inst)
             say(f"release {commit} is built after {time.monotonic() - begin:.0f} s")
     return inst

@@ -18,7 +18,7 @@ RESOURCES = "cibadmin --query --scope resources"
 @pytest.mark.long
 @pytest.mark.seconds(1500)
 def test_rolling_upgrade(cluster, monkeypatch):
-    old, new = release.old_release("0.7"), release.new_release()
+    old, new = release.installed(), release.new_release()
     monkeypatch.setitem(os.environ, "SANDBOX_INST", old)
     c = begin(cluster, 2)
     prepare_by_hand(c)

@@ -2,10 +2,8 @@
 """Emptying a node cuts off no client that is at work, and force takes the best moment that is left."""
 import concurrent.futures
 import contextlib
-import os
 import select
 import socket
-import sys
 import threading
 
 import pytest
@@ -16,9 +14,6 @@ from smb import smbd
 from smb2 import DELETE, DIRECTORY, OK
 from test_empty import browser, left, opened, wait_ended
 import smb3
-
-sys.path.insert(0, os.path.dirname(os.path.realpath(__file__)) + "/../release")
-import release      # noqa: E402
 
 NAMES = 1500
 HOLD, END_IF_QUIET, HOLD_BUSY = 1, 3, 5     # lib/kept_change.h
@@ -187,30 +182,3 @@ def test_request_during_the_hold(cluster):
                 socket.IPPROTO_TCP, socket.TCP_INFO, 3)[2], 2)     # tcpi_retransmits
             assert state(END_IF_QUIET) == "quiet"
             assert echo.result() == smb3.SUCCESS if hold == HOLD else isinstance(echo.exception(), OSError)
-
-
-@pytest.mark.long
-@pytest.mark.seconds(900)
-def test_node_of_release_0_6(cluster, monkeypatch):
-    """That release would end a busy client, so today's command leaves its clients to force."""
-    new = release.new_release()
-    monkeypatch.setitem(os.environ, "SANDBOX_INST", release.old_release("0.6"))
-    c = begin(2)
-    c.standby(2, wait=True)
-    c.sandbox("install", c.name(2), new)
-    c.online(2, wait=True)
-    c.sh(2, "cotdb wait-serving", 200)
-    idle, job = Holder(c, IPV4, has_file=False), Holder(c, IPV4, has_file=False)
-    with locking_job(job, 1) as working:
-        report = cotdb(c, 2, f"addresses empty {c.name(1)} --gentle --grace 6s --yes", 1)
-        assert "release 0.6" in report["error"]["text"] and len(report["emptied"]["left"]) == 2
-        assert cotdb(c, 2, f"addresses empty {c.name(1)} --grace 1s --yes")["emptied"]["forced"] == 0
-        c.wait("it is disconnected", working.done, 20)
-    assert job.file is None
-    wait_ended(c, idle)
-
-    # The old command on the new node
-    job = Holder(c, IPV4, has_file=False)
-    with locking_job(job, 0.1) as working:
-        assert len(cotdb(c, 1, f"addresses empty {c.name(2)} --gentle --grace 6s --yes", 1)["emptied"]["left"]) == 1
-        assert not working.done()

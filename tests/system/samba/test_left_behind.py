@@ -2,7 +2,6 @@
 """`cotdb check` reports the id mappings and share permissions of a former single server that the cluster lacks or
 contradicts. Its fixes and those of doc/by-hand.md are typed."""
 import json
-import os
 import re
 import shlex
 import sys
@@ -17,7 +16,7 @@ from setting_up import TAKE_OVER, answer, begin, password_set, prepare_by_hand, 
 
 sys.path += [SOURCE + "/tests/system/release", SOURCE + "/tests/system/docs"]
 import page         # noqa: E402
-import release      # noqa: E402
+import stored       # noqa: E402
 
 STATE = "/var/lib/samba"
 IDMAP, SHARES = "winbindd_idmap.tdb", "share_info.tdb"
@@ -144,36 +143,34 @@ def test_member_made_by_hand():
 
 @pytest.mark.long
 @pytest.mark.seconds(1500)
-def test_taken_over_by_0_6(cluster, monkeypatch):
+def test_taken_over_by_0_6(cluster):
     """It copied the groups with their gids, which winbindd then gave to Everyone and Authenticated Users"""
     def readers():
         # The intern is first: smbd checks access for the SID that a node has last cached for the gid
         return [(user, k) for user in ("intern", "payroll") for k in (1, 2) if "salaries" in smbclient(
             c, f"10.77.0.{k}", "get finance/list -", "office", f"{user}%secret").stdout]
 
-    new = release.new_release()
-    monkeypatch.setitem(os.environ, "SANDBOX_INST", release.old_release("0.6"))
+    def take_over():
+        write(c, RANGE.format("tdb", "90000-99999") + "[office]\npath = /clusterfs/share\n")
+        password_set(c, "payroll", "intern")
+        # Without smbd, so that finance gets the first gid, which the cluster will give to Everyone
+        winbindd_start(c)
+        c.sh(1, """set -e; net sam createlocalgroup finance; net sam addmem finance payroll
+            for name in Administrators Users Guests; do net sam createbuiltingroup $name; done
+            cd /clusterfs/share; chmod 755 .
+            install -d -m 2770 -g "$(wbinfo -Y "$(wbinfo -n finance | cut -d' ' -f1)")" finance
+            umask 007; echo salaries >finance/list; sharesec office --replace S-1-1-0:ALLOWED/0/READ""")
+        winbindd_stop(c)
+        with single_server(c, has_winbindd=True):
+            assert readers() == [("payroll", 1)]
+        prepare_by_hand(c, TAKE_OVER)
+        answer(c, 1, TAKE_OVER + " --yes")
+
     c = begin(cluster, 2)
     for k in 1, 2:
         c.sh(k, """useradd -M -N -u 2001 payroll; useradd -M -N -u 2002 intern
             printf 'passwd: files winbind\\ngroup: files winbind\\nhosts: files\\n' >/etc/nsswitch.conf""")
-    write(c, RANGE.format("tdb", "90000-99999") + "[office]\npath = /clusterfs/share\n")
-    password_set(c, "payroll", "intern")
-    winbindd_start(c)       # without smbd, so that finance gets the first gid, which the cluster will give to Everyone
-    c.sh(1, """set -e; net sam createlocalgroup finance; net sam addmem finance payroll
-        for name in Administrators Users Guests; do net sam createbuiltingroup $name; done
-        cd /clusterfs/share; chmod 755 .
-        install -d -m 2770 -g "$(wbinfo -Y "$(wbinfo -n finance | cut -d' ' -f1)")" finance
-        umask 007; echo salaries >finance/list; sharesec office --replace S-1-1-0:ALLOWED/0/READ""")
-    winbindd_stop(c)
-    with single_server(c, has_winbindd=True):
-        assert readers() == [("payroll", 1)]
-    prepare_by_hand(c, TAKE_OVER)
-    answer(c, 1, TAKE_OVER + " --yes")
-    for k in 1, 2:
-        c.standby(k, at=k, wait=True)
-        c.sandbox("install", f"node{k}", new)
-        c.online(k, at=k, wait=True)
+    stored.made_by(c, "0.6", "left-behind", take_over)
     found = findings(c)
     assert set(found) == {IDMAP} and counts(found[IDMAP])[1] == 0 and not findings(c, 2)
 

@@ -12,7 +12,7 @@ from setting_up import TAKE_OVER, answer, begin, expect_no_finding, expect_serve
     refuses, smbclient, smbd, undo, user_add, wait_problems, write
 
 sys.path.append(SOURCE + "/tests/system/release")
-import release      # noqa: E402
+import stored       # noqa: E402
 
 SHARE = "[data]\npath = /clusterfs/share\n"
 INTERN = "intern%secret"
@@ -237,22 +237,18 @@ def fix(c, k, rule, section, which=0):
 @pytest.mark.seconds(1500)
 @tries("check/share-widened", "check/write-list-unused", "check/registry-copy", "check/restriction-lost")
 def test_check_finds_what_0_4_has_widened(cluster):
-    old = release.old_release("0.4")
+    def take_over():
+        prepare_by_hand(c, TAKE_OVER)
+        answer(c, 1, TAKE_OVER + " --yes")
+
     c = begin(cluster, 2)
     write(c, RESTRICTED + f"""[on purpose]\npath = /clusterfs/share\nwrite list = {smbd.USER}
         [always]\npath = /clusterfs/share\nwrite list = {smbd.USER}\nread only = no
         [closed]\npath = /clusterfs/share\nvalid users = ,\n[top]\npath = /clusterfs\nveto files = "*.key"
         [each]\npath = /clusterfs/share\ninclude = /etc/samba/rights.%U\n[global]\nsmb encrypt = if_required\n""")
     users_add(c)
-    for k in 1, 2:
-        c.sandbox("install", f"node{k}", old)
-    prepare_by_hand(c, TAKE_OVER)
-    answer(c, 1, TAKE_OVER + " --yes")
+    stored.made_by(c, "0.4", "widened", take_over)
     assert not is_denied(c, "public", "put /etc/hostname a", "%") and not is_denied(c, "payroll", "ls", INTERN)
-    for k in 1, 2:
-        c.standby(k, at=k, wait=True)
-        c.sandbox("install", f"node{k}", release.new_release())
-        c.online(k, at=k, wait=True)
 
     assert set(findings(c, 1)) == {("share-widened", "public"), ("share-widened", "on purpose"),
                                    ("registry-copy", "payroll"), ("restriction-lost", "each"),

@@ -11,7 +11,7 @@ from setting_up import TAKE_OVER, answer, begin, expect_no_finding, mappings_wri
     refuses, single_server, smbclient, ssh_allow, undo, write
 
 sys.path.append(SOURCE + "/tests/system/release")
-import release      # noqa: E402
+import stored       # noqa: E402
 
 CONF = "[global]\nidmap config * : range = 90000-199999\n[office]\npath = /clusterfs/share\n"
 WELL_KNOWN = "S-1-1-0 S-1-5-2 S-1-5-11 S-1-5-32-544 S-1-5-32-545"
@@ -28,11 +28,15 @@ def readers(c, k, name):
             if smbclient(c, f"10.77.0.{k}", f"get {name} -", "office", user + "%secret").stdout.startswith(name)]
 
 
-def old_server(cluster):
+def machines(cluster):
     c = begin(cluster, 2)
     for k in 1, 2:
         c.sh(k, "useradd -M -N -u 2001 payroll; useradd -M -N -u 2002 intern")
         write(c, NSSWITCH_CONF, "/etc/nsswitch.conf", k)
+    return c
+
+
+def old_server(c):
     write(c, CONF)
     password_set(c, "payroll", "intern")
     with single_server(c, has_winbindd=True):
@@ -48,7 +52,7 @@ def expect_one_sid_for_each_gid(c, k):
 
 
 def test_local_groups_keep_their_gids(cluster):
-    c = old_server(cluster)
+    c = old_server(machines(cluster))
     c.sh(1, "cd /var/lib/samba; touch wins.dat private/vendor.tdb")
     assert "--join cannot be used with" in answer(c, 1, TAKE_OVER + " --join ad.test --yes", 2)["error"]["text"]
     c.sh(2, "sed -i 's/ winbind//' /etc/nsswitch.conf")
@@ -97,17 +101,14 @@ def test_many_mappings_and_a_second_server(cluster):
 @pytest.mark.parametrize("has_winbindd", [False, True])
 def test_undo_of_what_0_6_has_taken_over(cluster, has_winbindd):
     """That cluster has the groups, but not the id mappings"""
-    old = release.old_release("0.6")
-    c = old_server(cluster)
-    mappings = c.sh(1, "net idmap dump | sort")
-    for k in 1, 2:
-        c.sandbox("install", f"node{k}", old)
-    prepare_by_hand(c, TAKE_OVER)
-    answer(c, 1, TAKE_OVER + " --yes")
-    for k in 1, 2:
-        c.standby(k, at=k, wait=True)
-        c.sandbox("install", f"node{k}", release.new_release())
-        c.online(k, at=k, wait=True)
+    def take_over():
+        facts = {"mappings": old_server(c).sh(1, "net idmap dump | sort")}
+        prepare_by_hand(c, TAKE_OVER)
+        answer(c, 1, TAKE_OVER + " --yes")
+        return facts
+
+    c = machines(cluster)
+    mappings = stored.made_by(c, "0.6", "groups", take_over)["mappings"]
     c.sh(1, "cotdb wait-serving", 200)
     assert "winbindd" not in str(answer(c, 1, TAKE_OVER + " --dry-run")["plan"])
     if has_winbindd:
@@ -128,7 +129,7 @@ def test_undo_of_what_0_6_has_taken_over(cluster, has_winbindd):
 @pytest.mark.seconds(600)
 def test_a_second_setup_that_does_not_take_over(cluster):
     """The old server has gone on since the undo, so check compares its databases again"""
-    c = old_server(cluster)
+    c = old_server(machines(cluster))
     prepare_by_hand(c, TAKE_OVER)
     answer(c, 1, TAKE_OVER + " --yes")
     undo(c)

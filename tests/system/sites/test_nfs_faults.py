@@ -271,9 +271,9 @@ def test_server_that_keeps_crashing(disk, cluster):
     assert c.fencings() == [] and holder(c, "p_ip1") == 1
 
 
-def test_with_0_6(disk, cluster):
+def test_with_the_previous_release(disk, cluster):
     """Locks move between the releases. Then the packages are replaced below the old keeper, as in an upgrade."""
-    old = release.old_release("0.6")
+    old = release.installed()
     c = cluster(2, *setting_up.OPTIONS, "--fs", disk)
     nfs_cluster.serve(c)
     c.standby(2, wait=True)
@@ -281,7 +281,6 @@ def test_with_0_6(disk, cluster):
     c.online(2, wait=True)
     c.wait_active()
     move(c, "p_ip2", 2)
-    assert c.fails(2, f"test -e {run_directory(SECOND)}/feed")
     with Holder(c, FIRST, FILE) as lock, Rival(c, SECOND, FILE) as rival:
         for k in 2, 1:
             with lock.reclaiming():
@@ -293,7 +292,7 @@ def test_with_0_6(disk, cluster):
         with lock.reclaiming():
             crash(c, rival)
         expect_refused(c, rival)
-        assert state(c, 2, SECOND) == "serving" and c.fails(2, f"test -e {run_directory(SECOND)}/feed")
+        assert state(c, 2, SECOND) == "serving"
     with Holder(c, SECOND, "projects/other") as lock, lock.reclaiming():
         move(c, "p_ip2", 1)
     assert c.fencings() == []
