@@ -34,7 +34,6 @@ INSTALL = os.path.normpath(HERE + "/../../tools/install-packages")
 INSTALL_GCC = os.path.normpath(HERE + "/../../tools/install-gcc")
 CACHE = os.path.abspath(os.environ.get("COTDB_ROOTS") or "/var/cache/cotdb-tests")
 RELEASES = ["bookworm", "trixie"]       # what cotdb is made for
-OLDEST = "bullseye"                     # has the oldest Pacemaker, corosync and autoconf that it is built with
 BACKPORTS = "trixie-backports"          # has the first Samba with persistent handles, 4.25
 UNSTABLE = "unstable"                   # has what the next releases will have; its root is as old as its first use
 ARCHIVES = "/var/cache/apt/archives"    # where apt keeps the packages that it has downloaded
@@ -256,7 +255,7 @@ class DebianRoot:
     def __init__(self, release, groups=(), binds=(), layers=(), has_gcc=False):
         """binds: (directory here, its place inside) that it shares; layers: what lies above the base, the highest
         first; has_gcc: also without the group "build", which brings it. Unstable never gets that GCC."""
-        known = OLDEST, *RELEASES, BACKPORTS, UNSTABLE
+        known = *RELEASES, BACKPORTS, UNSTABLE
         if release not in known:
             raise NoRoot(f"there is no Debian {release} for tests, but only {', '.join(known)}")
         if why := obstacle():

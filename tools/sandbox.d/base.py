@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Where everything is, and the few helpers that every part of the sandbox uses."""
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import json, os, resource, socket, subprocess, sys, time
 from typing import NoReturn
 

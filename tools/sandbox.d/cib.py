@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The statements of example.py as the XML that crmsh makes of them, since crmsh takes seconds of a processor for that.
 Only the syntax that the example and the tests use is known. agent/example-xml compares the result with crmsh's."""
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import re
 from xml.etree.ElementTree import Element, SubElement, tostring
 

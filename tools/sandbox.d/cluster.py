@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A whole sandbox: made, waited for, looked at, ended."""
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import os, re, shutil, socket, subprocess, time
 import xml.etree.ElementTree as ET
 

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """sandbox demo --database: cotdb without Samba. It is put under Pacemaker with the commands that an admin would type,
 records move between the nodes, and a node is killed meanwhile and comes back."""
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import re
 import shlex
 import subprocess

@@ -3,8 +3,6 @@
 cluster filesystem below, cotdb, smbd, and two addresses above. One client copies files through one of
 the addresses, another one is idle, and the address moves: its node dies, or an admin wants it.
 Where Samba has persistent handles, a third client keeps an open, locked file through the power loss."""
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import time
 
 import cluster, daemon, smbd

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """sandbox demo: `cotdb setup` makes a file server. A client at each service address keeps a file open, while a node
 loses power and the addresses are balanced again. The tables show what the clients have reported."""
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import contextlib
 import os
 import subprocess

@@ -3,8 +3,6 @@
 needs no build, so it also serves a sandbox of packages or of another release.
 
 A statement is a list of words, as they would follow the command crm."""
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import shlex
 
 import used

@@ -4,8 +4,6 @@
 Each machine gets a script that process 1 runs at every boot, in place of systemd's units and mounts. Pacemaker starts
 when it has ended. At the first boot it also creates the filesystem. The servers keep their data in STORE, which
 outlives a power loss."""
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import os
 import shlex
 import uuid

@@ -10,8 +10,6 @@ still has afterwards, the server has kept.
 
 A Holder retries whatever the server refuses. An Impatient one is as strict as Windows and macOS are known to be.
 """
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import os
 import struct
 import time

@@ -3,8 +3,6 @@
 
 They run the host's programs, and keep their changes to its files in memory. Each ends with the sandbox."""
 # reads: tests/system/vm/guest/client-init
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import concurrent.futures
 import json
 import os

@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Settings as the manual prints them, so that a sandbox runs what users read."""
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import json
 import re
 import textwrap

@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What it takes until SMB clients work again when their address moves to another node, step by step."""
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import datetime
 import re
 import subprocess

@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """How the demos show what they do."""
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import re
 import shlex
 import subprocess

@@ -4,8 +4,6 @@
     link = Link(lambda: login("smb.conf", "user%password", address, "share", 60), print)
     link.ask(lambda conn: conn.savefile("file", b"data"))       # returns when it is saved, over whichever connection
 """
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import time
 from collections.abc import Callable
 

@@ -2,8 +2,6 @@
 """smb3.py: as much of an SMB 3.0 client ([MS-SMB2]) as it takes to open, lock, read and write. Samba's Python binding
 has neither byte-range locks nor durable handles. A request returns the server's status, or raises OSError. It waits
 however long that takes, unless the connection has a limit for silence, as those of Windows and macOS have."""
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import contextlib
 import functools
 import os

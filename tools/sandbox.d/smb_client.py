@@ -14,8 +14,6 @@ Each line that it prints is what has happened, with the time: connected; copied 
 answer over a new connection); lost REASON; refused REASON (until its next line); differs NAME (a file is not what was
 written); with --hold: wrote (a line), and what holder.py reports; with --append: opened, wrote. When its input ends, it
 reads the files or the ledger once more, prints "ended N" (how many files or lines it has), and ends."""
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import argparse
 import functools
 import itertools

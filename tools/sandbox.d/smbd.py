@@ -6,8 +6,6 @@ started directly.
 All nodes share one kernel, so file locks, oplocks, share modes and inotify would work between them
 with no daemon at all. The shares have the settings that `cotdb setup` gives them, which use none of
 the kernel's locks, and smb.conf turns inotify off. So what works, works by the daemon."""
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import functools
 import os
 import re

@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """When something has happened, according to the logs of the sandbox and its nodes."""
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import re
 import time
 

@@ -2,8 +2,6 @@
 """used.py: notes what a test uses, so that tests/run knows when its result no longer holds (tests/support/inputs.py).
 
 Each note is a line "KIND NAME" in the file $TESTS_USED. Without that variable nothing is noted."""
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import ctypes
 import os
 import signal

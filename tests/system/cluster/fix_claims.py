@@ -7,8 +7,6 @@ Each command that the test runs in a node passes through note_command(). A findi
 reported it, and a later report of that node lacks it. A command is tried when it is typed while a node's latest report
 prints it. The reports are the JSON of health, check and verify, and the text of check.
 """
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import contextlib
 import json
 import re

@@ -6,14 +6,14 @@ import os
 import pytest
 
 from keeping import FORWARDER, IPV4, begin, row
-from linux_clients import debian_root, linux
+from linux_clients import linux
 from test_kept_setup import expect_obstacle
 
 
 @pytest.mark.long
 def test_message_names_nftables(cluster):
     linux.build.packages("apt")
-    apt = linux.qemu.apt_options(debian_root.OLDEST, os.environ["TMPDIR"])
+    apt = linux.qemu.apt_options("bullseye", os.environ["TMPDIR"])
     old, = glob.glob(linux.qemu.unpacked(["libnftables1"], apt=apt) + "/usr/lib/*/libnftables.so.1")
     c = begin(2)
     c.shared_file("libnftables").write_bytes(open(old, "rb").read())
