@@ -6,11 +6,10 @@ An emulated machine is slow, so what cotdb depends on is installed outside. No s
 the first boot starts all that Debian has enabled.
 """
 import os
-import shutil
 import sys
 
 import qemu
-from machines import CLUSTER_NET, HERE, base
+from machines import CLUSTER_NET, HERE
 
 sys.path.append(HERE + "/../packages")
 import debs                                                                     # noqa: E402
@@ -30,7 +29,6 @@ MASKED = """getty.target logd.service apt-daily.timer apt-daily-upgrade.timer dp
 PREPARE = f"""
 cp -r /tmp/lab/guest/systemd/. /
 install -D -t {TOOLS} /tmp/lab/guest/server.py /tmp/lab/guest/terminal.py /tmp/lab/guest/cibadmin
-install /tmp/lab/fence_sandbox /usr/sbin
 # The initrd has the drivers for disks and networks, and udev would load more for nothing
 (cd /tmp/lab; find modules -type f ! -path '*/kvm/*' | awk '!/drivers/ || /[/](soft|watch)dog[.]/' | cpio -pd /usr/lib)
 # systemd needs seconds for a reload there, half of them for generators, and makes two more for each script of SysV
@@ -75,7 +73,6 @@ def image_make(directory: str) -> str:
     places = {"guest": HERE + "/guest", "packages": directory + "/debs",
               "modules": qemu.kernel() + "/usr/lib/modules", "out": directory}
     with DebianRoot(RELEASE, ["node"], [(path, "/tmp/lab/" + name) for name, path in places.items()]) as root:
-        shutil.copy(base.HERE + "/usr/sbin/fence_sandbox", root.directory + "/tmp/lab")
         outside(root.argv(["sh", "-ec", PREPARE]), directory + "/disk.log", "making the disk", env=ENV)
     return directory + "/disk"
 

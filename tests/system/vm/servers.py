@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """servers.py: machines as an admin has them, with systemd as process 1, and an admin who types what the pages say.
 
-    with started(WithPcs, 2) as lab:        # the pages are typed, and clients work
+    with started(WithCrmsh, 2) as lab:      # the pages are typed, and clients work
         with lab.planned("a reboot", 2):
             lab.type(2, "reboot")
 
-With crmsh the cluster is made by doc/fencing.md, and the file server by doc/tour.md, up to its Linux client. With pcs
-they are made by doc/install.md and doc/by-hand.md. GFS2 is made by doc/filesystems.md.
+WithCrmsh makes the cluster by doc/fencing.md, GFS2 by doc/filesystems.md, and the file server by doc/tour.md, up to its
+Linux client.
 Nothing stands in for a command but `editor`, and guest/cibadmin, which lengthens the time-outs of setup's resources.
 The hosts have the pages' names and, but for the network, their addresses.
 """
@@ -32,10 +32,8 @@ import page                                                                     
 
 SYSTEM = ["TERM=dumb", "systemd.show_status=no", "systemd.journald.forward_to_console=yes",
           "systemd.default_timeout_start_sec=600"]
-INSTALL = page.sections("doc/install.md")
 FENCING = page.sections("doc/fencing.md")
 GFS2 = page.commands(page.sections("doc/filesystems.md")["GFS2 and OCFS2"])
-BY_HAND = page.sections("doc/by-hand.md")
 TOUR = {heading: [command for _, command in page.commands(text)]
         for heading, text in page.sections("doc/tour.md").items()}
 USER, PASSWORD = "alice", "secret"
@@ -44,8 +42,8 @@ SLOW = 600                          # seconds for what takes these machines one 
 START = 2 * SLOW                    # seconds for a node to start all its resources, which can take six minutes
 ADDRESS = CLUSTER_NET + ".11"       # p_ip1 of the examples
 # What the pages leave to the reader. A resource agent needs seconds in these machines, and the example's monitors would
-# take all their time: so its intervals and time-outs are made ten times as long. So are those of fence_sandbox, and
-# those of the daemon for its own work: making or reading the volatile databases can take more than ten seconds there.
+# take all their time: so its intervals and time-outs are made ten times as long. So are those of the daemon for
+# its own work: making or reading the volatile databases can take more than ten seconds there.
 PATIENT = ("hang_timeout=100s peer_timeout=100s state_timeout=150s retire_timeout=30s revoke_timeout=100s "
            "drain_timeout=100s stop_timeout=50s")
 FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
@@ -59,9 +57,6 @@ FILLED_IN = {"192.0.2.": CLUSTER_NET + ".",
              "editor ": f"sed -i -E -e 's/192[.]0[.]2[.]/{CLUSTER_NET}./g' "
                         f"-e 's/recovery_lock=/{PATIENT} &/' "
                         r"-e 's/( (interval|timeout)=[1-9][0-9]*)s/\10s/g' "}
-# These machines have no BMCs
-POWER_SWITCH = ("pcs stonith create p_fence fence_sandbox 'pcmk_host_map=fs1:node1;fs2:node2;fs3:node3' "
-                "pcmk_delay_base=fs1:5s op monitor interval=600s timeout=200s op start interval=0s timeout=200s")
 ANSWERS = {r"passwd|pcs host auth|smbpasswd|smbclient": PASSWORD, r"apt|mkfs": "y"}
 AT_TERMINAL = {"cotdb setup": ["yes"], "cotdb verify": [PASSWORD, "yes"]}      # these ask only there
 # In the journal: of Pacemaker, of cotdb, of systemd. pacemaker-based forks a "disk-writer" for the CIB, and that
@@ -100,8 +95,7 @@ class Client:
 
 class Servers(Lab):
     """What does not depend on the admin's tools"""
-    new_cluster: list[tuple[str, str]]      # the commands that make one of two nodes, with fencing
-    unused: list[str]                       # units
+    unused: list[str] = []      # units
 
     def __init__(self, directory: str, n: int) -> None:
         super().__init__(directory, n)
@@ -149,13 +143,6 @@ class Servers(Lab):
         for command in TOUR["Install"]:
             self.type(k, command)
 
-    def cluster_make(self) -> None:
-        self.type_on_two(self.new_cluster)
-        for k in 1, 2:
-            expect("2Node" in self.sh(k, "corosync-quorumtool -s"), "either node alone would have quorum")
-        self.type_on_two(GFS2)
-        self.sh(1, "crm_attribute -n load-threshold -v 0%")     # or Pacemaker does one thing at a time
-
     def checked(self, k: int) -> None:
         output = self.sh(k, FILLED_IN["cotdb check"], 2 * SLOW)
         expect(output.endswith("\n0 errors, 0 warnings\n") and re.findall(r"\[(\S+)\]\n", output) == ["fileid-source"],
@@ -168,19 +155,6 @@ class Servers(Lab):
         warnings = [problem["detail"] for problem in problems if problem["name"] == "config-warning"]
         expect_equal([text for text in warnings if set(re.findall(r"\[([\w-]+)\]", text)) != {"failover-unknown"}], [],
                      "health warns of nothing in the configuration")
-
-    def configure(self) -> None:
-        """From the cluster to a file server that has the user"""
-        raise NotImplementedError
-
-    def start(self) -> None:
-        """Two nodes, and clients that work on both. A third one is installed while its processor is idle."""
-        at_once(self.install, (1, 2))
-        self.cluster_make()
-        at_once(lambda k: self.configure() if k == 2 else self.install(k), self.numbers[1:])
-        for k in 0, 1, 2:
-            self.client_add(k)
-        self.serves()
 
     # ---- under load ------------------------------------------------------------------------------
 
@@ -229,7 +203,23 @@ class Servers(Lab):
 
 
 class WithCrmsh(Servers):
-    new_cluster, unused = page.commands(FENCING["SBD with a disk"]), ["pcsd", "pcsd-ruby"]
+    unused = ["pcsd", "pcsd-ruby"]
+
+    def start(self) -> None:
+        """Two nodes, and clients that work on both"""
+        at_once(self.install, (1, 2))
+        self.cluster_make()
+        self.configure()
+        for k in 0, 1, 2:
+            self.client_add(k)
+        self.serves()
+
+    def cluster_make(self) -> None:
+        self.type_on_two(page.commands(FENCING["SBD with a disk"]))
+        for k in 1, 2:
+            expect("2Node" in self.sh(k, "corosync-quorumtool -s"), "either node alone would have quorum")
+        self.type_on_two(GFS2)
+        self.sh(1, "crm_attribute -n load-threshold -v 0%")     # or Pacemaker does one thing at a time
 
     def samba_units(self, k: int) -> list[str]:
         """Those that systemd runs, or would start at a boot"""
@@ -261,6 +251,7 @@ class WithCrmsh(Servers):
         expect_equal(self.sh(2, f"cat /clusterfs/{smbd.SHARE}/plan.txt"), "hello\n", "its file is in the share")
 
     def configure(self) -> None:
+        """From the cluster to a file server that has the user"""
         setup, user_add, verify = TOUR["Set up"] + TOUR["Verify"]
         for command in TOUR["Mount the filesystem"]:
             self.type(1, command)
@@ -280,25 +271,3 @@ class WithCrmsh(Servers):
         self.linux_connects()
         at_once(self.checked, (1, 2))
         self.expect_untroubled(marks, 1)
-
-
-class WithPcs(Servers):
-    new_cluster = [*((host, command.replace(" fs3", "")) for host, command in page.commands(INSTALL["A new cluster"])),
-                   ("fs1", POWER_SWITCH)]
-    unused = []
-
-    def install(self, k: int) -> None:
-        super().install(k)
-        (disable,), smb_conf, *_ = page.blocks(BY_HAND["First configuration"])
-        self.type(k, disable + " winbind")
-        self.sh(k, "printf '%s\\n' " + shlex.join(smb_conf) + " >/etc/samba/smb.conf")
-        # One request of pcs can stop all resources of a node, and has systemd reload its units several times
-        self.sh(k, f"echo default_request_timeout = {START} >>/usr/lib/python3/dist-packages/pcs/settings.py")
-
-    def configure(self) -> None:
-        for block in page.blocks(BY_HAND["First configuration"])[2:]:
-            for line in block:
-                command, _, comment = map(str.strip, line.partition("  #"))
-                self.type(2, comment.partition("with pcs: ")[2] or command.replace("cotdb.crm", "cotdb.pcs"))
-        self.health_checked(1)
-        at_once(self.checked, (1, 2))
