@@ -272,10 +272,6 @@ class DebianRoot:
         else:
             above = with_packages(self.release, self.groups) if self.groups else self.layers
         layers = [*above, base(stable(self.release)), *([compiler()] if self.has_gcc else [])]
-        if os.environ.get("TESTS_USED") and not self.layers:        # see inputs.py
-            with open(os.environ["TESTS_USED"], "a") as notes:
-                notes.write(f"file {layers[0]}/var/lib/dpkg/status\nsource tools/install-packages\n")
-                notes.write("source tools/install-gcc\n" * self.has_gcc)
         with locked("runs"):        # nobody sweeps a directory that is not locked yet
             sweep()
             self.directory = tempfile.mkdtemp(prefix="run-", dir=CACHE)

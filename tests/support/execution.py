@@ -83,11 +83,10 @@ def outcome(code: int, report: Path | None) -> tuple[str, str]:
 
 def run(test, log: Path, interrupted: threading.Event, more: dict[str, str]) -> Result | None:
     """None if it was interrupted. more: for its environment."""
-    used, report = log.with_suffix(".used"), log.with_suffix(".xml") if test.function else None
+    report = log.with_suffix(".xml") if test.function else None
     argv = [*PYTEST, "--tb=short", "-qs", f"--junitxml={report}", f"{test.path}::{test.function}"] if report else \
         [SOURCE / test.path]
     limit_s = test.limit_s + int(more.get("SOAK_SECONDS", 0))
-    used.write_text("")
     log.with_suffix(".xml").unlink(missing_ok=True)
     cgroup = None if os.getuid() else Path(tempfile.mkdtemp(prefix=TEST_CGROUP, dir=cgroup_parent()))
     if cgroup:
@@ -95,8 +94,8 @@ def run(test, log: Path, interrupted: threading.Event, more: dict[str, str]) -> 
     begin = time.monotonic()
     result = Result(test.name, FAILED, f"not done after {limit_s} s")
     with tempfile.TemporaryDirectory(prefix="cotdb-test-", ignore_cleanup_errors=True) as tmp, open(log, "w") as out:
-        env = {**os.environ, **more, "TMPDIR": tmp, "SANDBOX_DIR": tmp + "/sandbox", "TESTS_USED": str(used),
-               "PYTHONDONTWRITEBYTECODE": "1"}
+        env = {**os.environ, **more, "TMPDIR": tmp, "SANDBOX_DIR": tmp + "/sandbox",
+               "TESTS_OUTER_LOGS": str(log.parent), "PYTHONDONTWRITEBYTECODE": "1"}
         process = subprocess.Popen(argv, cwd=SOURCE, env=env, stdin=subprocess.DEVNULL, stdout=out, stderr=out,
                                    start_new_session=True)
         if (code := exit_wait(process, limit_s, interrupted)) is not None:
@@ -115,6 +114,4 @@ def run(test, log: Path, interrupted: threading.Event, more: dict[str, str]) -> 
                     cgroup_remove(cgroup)
         except (OSError, subprocess.CalledProcessError) as e:
             result.outcome, result.why = FAILED, f"what it has left cannot be removed: {e}"
-    result.used = sorted(set(used.read_text().splitlines()))
-    used.unlink()
     return None if code is None and interrupted.is_set() else result

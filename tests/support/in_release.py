@@ -15,7 +15,7 @@ import sys
 from debian_root import ENV, DebianRoot, NoRoot, stable
 
 SOURCE = os.path.normpath(os.path.realpath(__file__) + "/../../..")
-PASSED = "CI", "TERM", "TESTS_LOGS", "TESTS_USED"       # environment that holds inside, too
+PASSED = "CI", "TERM", "TESTS_LOGS", "TESTS_OUTER_LOGS"     # environment that holds inside, too
 GROUPS = ["build", "sandbox", "tests"]  # of packages: what tests/run needs
 NOT_RUN = 77
 
@@ -66,8 +66,8 @@ def run(release, groups, argv, binds=()):
     """Run argv in the checkout inside that release, with these groups of packages; its exit code as a shell has it."""
     copy = f"{SOURCE}/build-{stable(release)}"
     env = {**ENV, "IN_DEBIAN_ROOT": release, **{name: os.environ[name] for name in PASSED if name in os.environ}}
-    logs = {os.environ.get("TESTS_LOGS", ""), os.path.dirname(os.environ.get("TESTS_USED", ""))}
-    root = DebianRoot(release, groups, [*((x, x) for x in sorted(logs) if os.path.isdir(x)), (copy, SOURCE), *binds])
+    logs = os.environ.get("TESTS_LOGS", "")
+    root = DebianRoot(release, groups, [*[(logs, logs)] * os.path.isdir(logs), (copy, SOURCE), *binds])
     copy_sources(copy)
     with root:
         enter = ["sh", "-c", 'cd "$1" && shift && exec "$@"', "sh", SOURCE, *argv]

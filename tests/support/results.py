@@ -1,13 +1,11 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """results.py: what has become of each test, and the verdict over these.
 
-The file of results has a line of JSON for each test that has ended, and only grows. So an interrupted run loses nothing
-but the tests that were running.
+The file of results in the build directory has a line of JSON for each test that has ended, for `tests/run --record`.
 """
 import contextlib
 import json
-from collections.abc import Callable
-from dataclasses import asdict, dataclass, field, replace
+from dataclasses import asdict, dataclass, field
 
 PASSED, FAILED, NOT_RUN = "passed", "failed", "not run"
 
@@ -21,8 +19,6 @@ class Result:
     left_out: list[str] = field(default_factory=list)   # parts of it, each with the reason
     wall_s: float = 0       # without the time in which it only waited for a processor
     cpu_s: float = 0
-    used: list[str] = field(default_factory=list)   # its notes: see inputs.py
-    key: str = ""           # the hash of all that it depends on
 
 
 def append(path: str, result: Result) -> None:
@@ -39,18 +35,6 @@ def read(path: str) -> list[Result]:
     return found
 
 
-def standing(results: list[Result], holds: Callable[[Result], bool]) -> dict[str, Result]:
-    """By name, the last of those that still hold. A pass does not undo a failure, and that of a part is none."""
-    found: dict[str, Result] = {}
-    for result in filter(holds, results):
-        if result.outcome == PASSED and result.left_out:
-            result = replace(result, outcome=NOT_RUN, why="parts of it were left out")
-        if result.outcome != FAILED and result.name in found and found[result.name].outcome == FAILED:
-            result = replace(result, outcome=FAILED, why="it is flaky: it has also failed, and nothing has changed")
-        found[result.name] = result
-    return found
-
-
 def verdict(names: list[str], results: list[Result], may_skip: bool) -> bool:
     """Prints what has become of these tests. Returns whether the run is good."""
     missing = list(names)
@@ -58,8 +42,7 @@ def verdict(names: list[str], results: list[Result], may_skip: bool) -> bool:
         missing.remove(result.name)
     counts = {PASSED: 0, FAILED: 0, NOT_RUN: 0}
     lines = []
-    for result in results + [Result(name, NOT_RUN, "the run ended before it, or something that it uses has changed")
-                             for name in missing]:
+    for result in results + [Result(name, NOT_RUN, "the run ended before it") for name in missing]:
         counts[result.outcome] += 1
         lines += [f"retried: {result.name}: {what}" for what in result.retried]
         lines += [f"left out: {result.name}: {what}" for what in result.left_out]

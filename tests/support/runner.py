@@ -5,15 +5,16 @@
                               unit tests, linters and the simulator. These need no root; the parts that do are named.
   sudo tests/run              setup, failovers with SMB clients, and locks between nodes, on real clusters
   sudo tests/run --full       also unit tests, linters and most quick tests, as CI does; --rest runs only these
-  sudo tests/run --all        also long faults, upgrades, packages and virtual machines. It runs only the tests without
-                              a result that still holds, and so continues an interrupted run. Tests that go to Debian
-                              unstable are not among them: they run only by name.
-  tests/run --verdict         builds, but runs no test: prints the verdict of --all
+  sudo tests/run --part PART  one part of the other tests: databases, setup, serving or systems
+  sudo tests/run --rotation TIME
+                              of the tests in no part, those whose last pass is the oldest, as many as fit that time
+  sudo tests/run --failed     the tests that stand in tests/results as failed or not run
+  tests/run --verdict         runs no test: prints what a release still needs, and the age of each rotating test
   sudo tests/run --soak TIME  new seeds, fuzzing, chaos and the admin's walk, for about that long: 90s, 45m or 8h.
                               Beside them chaos/ageing takes all of that time; it needs 30m for a verdict.
   sudo tests/run NAME...      these; NAME is a test, or a directory of them, as --list prints them. 'NAME FUNCTION' is
                               one function of a test. A path such as tests/system/samba/test_kept.py will do, too.
-  tests/run --list            their names, the option that a test needs, and how long each tier should take
+  tests/run --list            their names, the option that a test needs, and an estimate for each part
   tests/run --record          writes the wall and CPU seconds of each test's last pass into tests/times
   --allow-not-run             a test that cannot run on this machine does not fail the run; without root, and
                               outside CI, that is the default
@@ -26,12 +27,13 @@
 
 It installs missing packages if it has root and apt, and otherwise names them. Then it builds (in build/, or
 $SANDBOX_BUILD). It ends with what was retried, left out, did not run or failed, each with the reason, and the line
-"N passed, N failed". For --all, a result stands, a failure too, until something changes that the test has run or read:
-see tests/support/inputs.py. That includes packages, so --all without NAME or --release installs those of all tests
-before it begins.
+"N passed, N failed".
+
+--full, --part, --rotation and --failed add their results to tests/results, for the release: see doc/releasing.md. They
+do so only if everything is committed, and without NAME, --without, --times, --release and $COTDB_PACKAGES.
 
 What stays on the machine, and may be deleted when no test runs:
-  build/, and the Debian packages; build/results has the results that --all goes by
+  build/, and the Debian packages; build/results has the seconds for --record
   the logs, in the directory that is printed first ($TESTS_LOGS, or a new one in $TMPDIR)
   build-RELEASE/ and 2 GB or more in /var/cache/cotdb-tests ($COTDB_ROOTS), if another Debian was
   needed: for --release, debian/... and packages/...
@@ -56,18 +58,20 @@ sys.path[:0] = [HERE, SOURCE + "/tools/sandbox.d"]
 import build                                                                    # noqa: E402
 import debian_root                                                              # noqa: E402
 import execution                                                                # noqa: E402
+import gate                                                                     # noqa: E402
 import in_release                                                               # noqa: E402
+import parts                                                                    # noqa: E402
 import results                                                                  # noqa: E402
 import timetable                                                                # noqa: E402
 import selection                                                                # noqa: E402
-import used                                                                     # noqa: E402
-from inputs import GROUPS, OWN_GROUPS, Inputs                                   # noqa: E402
 
 RESULTS = build.BUILD + "/results"
 LASTING = "chaos/ageing"    # takes all the time of --soak, beside the others
 SOAK_JOBS, TAIL_LINES = 2, 40
-# The groups of packages that single tests install on this machine. apt may then upgrade a package that all tests use,
-# which voids every result so far. So a whole --all installs them before its first test.
+GROUPS = "build", "sandbox", "tests", "pytest"      # of packages, which every test has
+OWN_GROUPS = "lint", "fuzz"                         # which the tests in the directory of that name have
+# The groups that single tests install on this machine. That counts against their time limits, and apt may upgrade a
+# package that other tests are using. So a part and the rotation install them before their first test.
 FURTHER_GROUPS = """bindfs cephfs cifs conntrack firewalld fuzz glusterfs ipmi lint mutex nfs probes prometheus qdevice
     rpm rsync s390x sshd sssd strace vm""".split()
 
@@ -83,10 +87,13 @@ def parse(args):
     p = argparse.ArgumentParser(prog="tests/run", add_help=False, allow_abbrev=False)
     p.add_argument("names", nargs="*", type=selection.name_of)
     tiers = p.add_mutually_exclusive_group()
-    for tier in "full", "rest", "all":
+    for tier in "full", "rest":
         tiers.add_argument("--" + tier, dest="tier", action="store_const", const=tier)
-    tiers.add_argument("--verdict", action="store_true")
-    tiers.add_argument("--soak", type=duration)
+    tiers.add_argument("--part", choices=parts.PARTS)
+    for option in "--rotation", "--soak":
+        tiers.add_argument(option, type=duration)
+    for flag in "--failed", "--verdict":
+        tiers.add_argument(flag, action="store_true")
     for flag in "--allow-not-run", "--list", "--record", "--stop", "--help":
         p.add_argument(flag, action="store_true")
     p.add_argument("--release")
@@ -94,18 +101,33 @@ def parse(args):
     p.add_argument("--times", type=int, default=1)
     p.add_argument("--jobs", type=int, default=0)
     ask = p.parse_intermixed_args(args)
-    ask.tier = "all" if ask.verdict else ask.tier
-    ask.resumes = ask.tier == "all"
-    ask.tier = "soak" if ask.soak else ask.tier or ("named" if ask.names else "short")
-    if ask.times != 1 and (ask.resumes or ask.soak):
-        p.error("--times does not go with --all or --soak")
+    ask.tier = "soak" if ask.soak else "long" if ask.part or ask.rotation else \
+        ask.tier or ("named" if ask.names or ask.failed else "short")
+    if ask.times != 1 and ask.soak:
+        p.error("--times does not go with --soak")
+    ask.whole = parts.FULL if ask.tier == "full" else ask.part
+    ask.is_for_release = (ask.whole or ask.rotation or ask.failed) and not (
+        ask.names or ask.without or ask.times != 1 or debian_root.is_inside() or "COTDB_PACKAGES" in os.environ)
     ask.jobs = ask.jobs if ask.jobs > 0 else SOAK_JOBS if ask.soak else timetable.most_jobs()
     ask.needs_root = not ask.names or not all(selection.is_in(name, selection.WITHOUT_ROOT) for name in ask.names)
-    if os.getuid() and not ask.verdict and "CI" not in os.environ:
+    if os.getuid() and "CI" not in os.environ:
         ask.allow_not_run = True
     if not ask.names and debian_root.is_inside():       # these would need a further Debian
         ask.without += ["debian", *["lint", "release"] * (debian_root.host_release() != "bookworm")]
     return ask
+
+
+def rotating(tests) -> set[str]:
+    return {test.name for test in tests if parts.of(test) == parts.ROTATION}
+
+
+def turn(tests, seconds: int, jobs: int) -> list[selection.Test]:
+    """The oldest pass first. One for which the rest of the time is too short is passed over."""
+    passes, times, some = gate.last_passes(gate.read()), timetable.read(), []
+    for test in sorted(tests, key=lambda test: passes.get(test.name, "")):
+        if timetable.Timetable([*some, test], times, jobs).seconds() <= seconds:
+            some.append(test)
+    return some
 
 
 def chosen(ask):
@@ -114,6 +136,13 @@ def chosen(ask):
 
     tests = [test for test in selection.find([name.partition(" ")[0] for name in ask.names], ask.without)
              if test.tier in selection.TIERS[ask.tier]]
+    if ask.tier == "long":
+        tests = [test for test in tests if parts.of(test) == (ask.part or parts.ROTATION)]
+    if ask.rotation:
+        tests = turn(tests, ask.rotation, ask.jobs)
+    if ask.failed:
+        faults = {line.name for line in gate.standing(gate.read())}
+        tests = [test for test in tests if test.name in faults]
     for name in ask.names:
         if not any(is_named(test, name) for test in tests):
             sys.exit(f"tests/run: there is no test {name} with these options (see --list)")
@@ -123,13 +152,16 @@ def chosen(ask):
 
 
 def print_list(jobs):
-    marks = {"short": "", "full": "  (--full)", "all": "  (--all)", "named": "  (by name)", "soak": "  (--soak)"}
+    def mark(test):
+        part = parts.of(test)
+        return {"short": "", "full": "  (--full)", "named": "  (by name)", "soak": "  (--soak)"}.get(
+            test.tier, "  (--rotation)" if part == parts.ROTATION else f"  (--part {part or '?'})")
+
     tests = selection.find()
-    print(*sorted({test.title + marks[test.tier] for test in tests}), sep="\n", end="\n\n")
-    for tier in "short", "full", "all":
-        some = [test for test in tests if test.tier in selection.TIERS[tier]]
-        print(f"tests/run{f' --{tier}' * (tier != 'short')}: {len(some)} tests,",
-              timetable.Timetable(some, timetable.read(), jobs).estimate())
+    print(*sorted({test.title + mark(test) for test in tests}), sep="\n", end="\n\n")
+    for part in "README's", parts.FULL, *parts.MEMBERS:
+        some = [test for test in tests if (test.tier == "short" if part == "README's" else parts.of(test) == part)]
+        print(f"{part}: {len(some)} tests,", timetable.Timetable(some, timetable.read(), jobs).estimate())
 
 
 def times_record():
@@ -154,7 +186,7 @@ def result_print(result, log, seconds):
         print(*(f"    {line}" for line in tail), f"all of it is in {log}", sep="\n", flush=True)
 
 
-def tests_run(ask, tests, inputs, logs):
+def tests_run(ask, tests, logs):
     """The results of those that have ended. A signal interrupts the others, which are cleaned up as after any test."""
     interrupted, running, found, log_names = threading.Event(), {}, [], []
     for sig in signal.SIGINT, signal.SIGTERM:
@@ -186,23 +218,14 @@ def tests_run(ask, tests, inputs, logs):
                 plan.running.remove(test)
             if result := future.result():
                 result_print(result, log, time.time() - began)
-                result.key = inputs.key_after_run(test.path, result.used, began)
                 results.append(RESULTS, result)
                 found.append(result)
-                for note in result.used:        # if we are a test ourselves
-                    used.note(*note.split(" ", 1))
-
-
-def standing(tests, inputs):
-    paths = {test.name: test.path for test in tests}
-    return results.standing(results.read(RESULTS),
-                            lambda one: one.name in paths and one.key == inputs.key(paths[one.name], one.used))
 
 
 def logs_make(ask):
     logs = os.path.abspath(os.environ.get("TESTS_LOGS") or tempfile.mkdtemp(prefix="cotdb-tests-"))
     os.makedirs(logs, exist_ok=True)
-    if os.path.dirname(used.FILE or "") == logs:        # nested in a test: keep out of the outer run's way
+    if os.environ.get("TESTS_OUTER_LOGS") == logs:      # nested in a test: keep out of the outer run's way
         logs = tempfile.mkdtemp(prefix=f"{ask.release or 'run'}-", dir=logs)
     os.environ["TESTS_LOGS"] = logs
     return logs
@@ -216,7 +239,7 @@ def packages_get(ask, tests):
         if why := build.missing("build", *["sandbox", "samba"] * ask.needs_root):
             sys.exit(f"tests/run cannot begin without some of them:\n{why}")
     # It says why if it fails, and each test then tries again for its own. Another release's root forgets its packages.
-    if ask.resumes and not ask.names and not debian_root.is_inside():
+    if ask.tier == "long" and not ask.names and not debian_root.is_inside():
         subprocess.run([debian_root.INSTALL, *FURTHER_GROUPS], check=False)
 
 
@@ -225,6 +248,14 @@ def results_make():
     Path(RESULTS).touch()
     if builder := build.owner(build.BUILD):
         os.chown(RESULTS, builder["user"], builder["group"])
+
+
+def commit_to_record(ask) -> str | None:
+    if not ask.is_for_release:
+        return None
+    if not (commit := gate.clean_commit()):
+        print(f"nothing goes into {gate.FILE}: that needs a clone without uncommitted changes", flush=True)
+    return commit
 
 
 def main(args):
@@ -238,30 +269,26 @@ def main(args):
         build.packages(*GROUPS)
     if ask.list or ask.record:
         return print_list(ask.jobs) if ask.list else times_record()
-    tests = chosen(ask)
-    if not ask.verdict:
-        logs = logs_make(ask)
-        if ask.release and os.environ.get("IN_DEBIAN_ROOT") != ask.release:
-            return in_release.run_or_say(ask.release, [SOURCE + "/tests/run", *args])
-        packages_get(ask, tests)
-        print(f"logs in {logs}" + f"\nleft out: {' '.join(ask.without)}" * bool(ask.without), flush=True)
+    if ask.verdict:
+        return not gate.verdict(rotating(selection.find()))
+    tests = chosen(ask) * ask.times
+    logs = logs_make(ask)
+    if ask.release and os.environ.get("IN_DEBIAN_ROOT") != ask.release:
+        return in_release.run_or_say(ask.release, [SOURCE + "/tests/run", *args])
+    commit = commit_to_record(ask)
+    packages_get(ask, tests)
+    print(f"logs in {logs}" + f"\nleft out: {' '.join(ask.without)}" * bool(ask.without), flush=True)
     with tempfile.TemporaryDirectory(prefix="cotdb-inst-") as inst:
         os.chmod(inst, 0o755)
-        inputs = Inputs(SOURCE, in_release.sources(), build.BUILD, inst)
         build.build(inst)
-        if not ask.verdict:
-            results_make()
+        results_make()
         os.environ.update(SANDBOX_INST=inst, SANDBOX_BUILD=build.BUILD, COTDB_BUILD=build.BUILD)
-        if not ask.resumes:
-            tests *= ask.times
-            found = tests_run(ask, tests, inputs, logs)
-        else:
-            kept = standing(tests, inputs)
-            due = [test for test in tests if test.name not in kept or kept[test.name].outcome == results.NOT_RUN]
-            if not ask.verdict:
-                print(f"{len(tests) - len(due)} of {len(tests)} tests have a result that still holds", flush=True)
-                tests_run(ask, due, inputs, logs)
-            found = list(standing(tests, inputs).values())
+        found = tests_run(ask, tests, logs)
+    # Not earlier: a changed file changes the programs' version, and tests that call make would link them anew
+    if commit and commit == gate.clean_commit():
+        gate.record(commit, found, ask.whole if len(found) == len(tests) else None, rotating(tests))
+    elif commit:
+        print(f"nothing goes into {gate.FILE}: the tree has changed during the run")
     return not results.verdict([test.name for test in tests], found, ask.allow_not_run)
 
 

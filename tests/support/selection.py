@@ -15,14 +15,14 @@ PYTEST = ["env", "PYTEST_DISABLE_PLUGIN_AUTOLOAD=1", "/usr/bin/python3", "-EsB",
 # The tier of README's command: the product as its users meet it. These need nothing built but the product.
 SHORT = """docs/demo samba/setup samba/serve samba/verify samba/kept samba/moves samba/no-quorum samba/torture
     agent/agent cluster/kill-node cluster/two-nodes cluster/cold-start cluster/cut ctdb/persistent""".split()
-# Quick tests that CI leaves to --all, to save time. No test for lost data, passed locks or access belongs here.
+# Quick tests that CI leaves to a part, to save time. No test for lost data, passed locks or access belongs here.
 NOT_IN_CI = """agent/cib-failover agent/other-nodes agent/smbd-conf agent/smbd-upgrade bench/ring chaos/ageing-check
     cluster/bench cluster/cold-start-cut cluster/cpg-mixed cluster/five-nodes cluster/ipv6 cluster/lock-down
     cluster/restart-limit cluster/start-fails-alone cluster/start-waits cluster/tickle cluster/two-links
     cluster/wait-for-all cluster/waits ctdb/addresses ctdb/standby ctdb/standby-two ctdb/subcommands ctdb/traverse
     samba/desktops samba/multichannel samba/questions samba/rolling-restart samba/top""".split()
-TIERS = {"short": {"short"}, "rest": {"full"}, "full": {"short", "full"}, "all": {"short", "full", "all"},
-         "named": {"short", "full", "all", "named"}, "soak": {"soak"}}
+TIERS = {"short": {"short"}, "rest": {"full"}, "full": {"short", "full"}, "long": {"long"},
+         "named": {"short", "full", "long", "named"}, "soak": {"soak"}}
 # Tests that go to Debian unstable run only when they are named, because its faults must not hold a release up
 ON_UNSTABLE = "/unstable", "[unstable]"     # how their names end
 ALONE = "unit", "samba/kill", "samba/4-25-linux", "vm"      # scripts that need all processors, or measure
@@ -52,8 +52,8 @@ class Test:
         """The first one that has it"""
         if self.name.endswith(ON_UNSTABLE):
             return "named"
-        quick = "short" if self.title in SHORT else "all" if self.title in NOT_IN_CI else "full"
-        return {"long": "all", "soak": "soak"}.get(self.kind, quick)
+        quick = "short" if self.title in SHORT else "long" if self.title in NOT_IN_CI else "full"
+        return self.kind if self.kind in ("long", "soak") else quick
 
 
 def title_of(path: str) -> str:

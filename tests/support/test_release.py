@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """tools/release: what it refuses and updates, in a small tree with the real tests/run."""
-# reads only: tools/release .gitignore SECURITY debian/control
 import os
 import shutil
 import subprocess
@@ -12,6 +11,7 @@ from test_runner import SOURCE, Tree
 
 pytestmark = pytest.mark.long
 CONTACT = "Some Team <team@example.net>"
+WHOLE = "--full", "--part=databases", "--part=setup", "--part=serving", "--part=systems"
 
 
 def sh(top, command, **env):
@@ -38,6 +38,11 @@ def copy(names, top):
         shutil.copy(SOURCE / name, top / name)
 
 
+def one_in_each_part(tree):
+    for path in "some/test-quick", "cluster/long-data", "docs/long-page", "sites/long-site", "packages/long-deb":
+        tree.script("system/" + path)
+
+
 def configure(tree, version, contact=""):
     tree.put("configure.ac", f"AC_INIT([cotdb], [{version}], [{contact}])\n")
 
@@ -46,7 +51,7 @@ def configure(tree, version, contact=""):
 def tree(tmp_path):
     """Its autogen.sh fails, and so shows that nothing was refused before"""
     tree = Tree(tmp_path)
-    copy(["tools/release", ".gitignore", "SECURITY", "debian/control"], tree.top)
+    copy(["tools/release", "SECURITY", "debian/control"], tree.top)
     tree.put("NEWS", "cotdb 1.0.0 (in development)\n====\n\n* A change.\n")
     tree.put("debian/changelog", "cotdb (1.0.0~dev) UNRELEASED; urgency=medium\n\n  * x\n\n -- x <x@example.org>  x\n")
     tree.put("packaging/cotdb.spec", "Version: 0\n%changelog\n* x - 1.0.0~dev-1\n- x\n")
@@ -62,41 +67,32 @@ def test_refusals(tree, tmp_path):
         code, output = sh(tree.top, f"tools/release tarball {tmp_path}/out")
         assert code == 1 and text in output
 
-    tree.script("system/some/test-quick")
-    tree.script("system/some/long-slow", f"exit $(cat {tmp_path}/code)")
+    def all_run():
+        assert [tree.run(option)[0] for option in WHOLE] == [0] * len(WHOLE)
+        expect(" M tests/results")
+        commit(tree.top)
+
+    one_in_each_part(tree)
+    tree.script("system/vm/long-hours")
     expect("from a clone")
     commit(tree.top)
-    tree.run("--full")
-    expect("not run: some/slow")
-    for code, text in (77, "not run: some/slow"), (1, "failed: some/slow"), (0, "it is flaky"):
-        (tmp_path / "code").write_text(str(code))
-        tree.run("some/slow")
-        expect(text)
+    expect("serving: has to run: it has no result")
     assert sh(tree.top, "tools/release tarball --allow-flaky")[0] == 2
-
     tree.put("lib/new.c", "int i;")
     expect("?? lib/")
     commit(tree.top)
-    expect("0 passed, 0 failed, 2 not run")
-    assert tree.run("--all")[0] == 0
+    all_run()
     expect("not refused")
+    expect("rotation: vm/hours: never passed")
+
     configure(tree, "1.0.0")
     expect(" M configure.ac")
     commit(tree.top)
     expect("run tools/release update")
-    assert os.listdir(tmp_path / "out") == []
-
-
-def test_a_test_of_the_last_commit_runs_again_when_an_edit_is_committed(tree):
-    tree.script("system/some/long-clone", "# reads: HEAD")
-    tree.put("lib/new.c", "int i;")
+    ok(tree.top, "tools/release update")
     commit(tree.top)
-    tree.run("--all")
-    for text, again in ("int i; /* Text */", set()), ("int k;", {"long-clone"}):
-        tree.put("lib/new.c", text)
-        assert tree.run("--all")[2] == again
-        commit(tree.top)
-        assert tree.run("--all")[2] == again
+    expect("databases: has to run: changed since")
+    assert os.listdir(tmp_path / "out") == []
 
 
 def test_update(tree):

@@ -1,10 +1,8 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
-"""tests/run in a small tree of its own: tiers, verdicts, time limits, the order of tests, and an interrupted --all."""
-# reads only: tests/run tools/install-packages
+"""tests/run in a small tree of its own: tiers, verdicts, time limits, and the order of tests."""
 import os
 import re
 import shutil
-import signal
 import subprocess
 import tempfile
 import textwrap
@@ -26,12 +24,14 @@ case " $* " in *" $BROKEN_GROUP "*) exit 1 ;; esac
 class Tree:
     def __init__(self, top):
         self.top, self.ran, self.user = top / "tree", top / "ran", None
-        self.env = {**os.environ, "TESTS_LOGS": str(top / "logs"), "SANDBOX_BUILD": str(self.top / "build"),
-                    "TESTS_USED": ""}
+        self.env = {**os.environ, "TESTS_LOGS": str(top / "logs"), "SANDBOX_BUILD": str(self.top / "build")}
+        for name in "IN_DEBIAN_ROOT", "COTDB_PACKAGES":
+            self.env.pop(name, None)
         shutil.copytree(SOURCE / "tests/support", self.top / "tests/support", ignore=shutil.ignore_patterns("test_*"))
         shutil.copytree(SOURCE / "tools/sandbox.d", self.top / "tools/sandbox.d")
-        for path in "tests/run", "tests/conftest.py", "tests/pytest.ini":
+        for path in "tests/run", "tests/conftest.py", "tests/pytest.ini", ".gitignore":
             shutil.copy(SOURCE / path, self.top / path)
+        self.put("tests/results", "")
         shutil.copy(INSTALLER, self.top / "tools/list-packages")
         self.put("tools/install-packages", ONLY_LISTS)
         (self.top / "tools/install-packages").chmod(0o755)
@@ -108,20 +108,18 @@ def test_without_root(public_tree):
     assert tree.run("unit", "some")[::2] == (1, set())
     tree.env["CI"] = "yes"
     assert tree.run("lint")[::2] == (1, {"run"})
-    tree.user = None
-    assert "not run: unit: parts of it were left out\n" in tree.run("--verdict", "unit")[1]
 
 
 def test_unstable_runs_only_by_name(tree):
-    tree.script("some/long-unstable", "false")
-    tree.put("tests/some/test_it.py", """import pytest
+    tree.script("packages/long-unstable", "false")
+    tree.put("tests/packages/test_it.py", """import pytest
+@pytest.mark.long
 @pytest.mark.parametrize("release", ["trixie", "unstable"])
 def test_on(release): assert release != "unstable"
 """)
-    assert tree.run("some")[1].endswith("\n1 passed, 2 failed\n")
-    for option in "--all", "--verdict":
-        code, output, _ = tree.run(option)
-        assert code == 0 and output.endswith("1 passed, 0 failed\n")
+    assert tree.run("packages")[1].endswith("\n1 passed, 2 failed\n")
+    code, output, _ = tree.run("--part=systems")
+    assert code == 0 and output.endswith("1 passed, 0 failed\n")
 
 
 def test_paths(tree, monkeypatch):
@@ -182,51 +180,26 @@ def test_figures_decide_what_runs_side_by_side():
         plan.running.clear()
 
 
-def test_all_continues(tree, tmp_path):
-    os.mkfifo(tmp_path / "begun")
-    tree.put("doc/page.md", "one")
-    tree.script("system/some/long-first", "# seconds: 900\ncat doc/page.md")
-    tree.script("system/some/long-second", f"# seconds: 800\n# not doc/page.md\n[ -e {tmp_path}/mended ]")
-    tree.script("system/some/long-third", f"[ ! -p {tmp_path}/begun ] || {{ echo >{tmp_path}/begun; sleep 1000; }}")
-    process = tree.start("--all")
-    (tmp_path / "begun").read_text()
-    process.send_signal(signal.SIGINT)
-    code, output, _ = tree.finish(process)
-    assert code == 1 and output.endswith("1 passed, 1 failed, 1 not run\n")
-
-    (tmp_path / "begun").unlink()
-    code, output, ran = tree.run("--all")
-    assert (code, ran) == (1, {"long-third"}) and "failed: some/second: exit code 1" in output
-
-    (tmp_path / "mended").touch()
-    assert tree.run("some/second")[0] == 0
-    tree.put("doc/page.md", "two")
-    code, output, ran = tree.run("--all")
-    assert (code, ran) == (1, {"long-first"}) and "failed: some/second: it is flaky" in output
-    tree.script("system/some/long-second")
-    assert tree.run("--all")[::2] == (0, {"long-second"})
-
-
-def test_all_installs_everything_before_its_first_test(tree):
+def test_a_part_installs_everything_before_its_first_test(tree):
     def installed(*args):
         code, output, _ = tree.run(*args)
         assert code == 0 and output.endswith("1 passed, 0 failed\n")
         return set(" ".join(re.findall("would install: (.*)", output.partition("logs in ")[0])).split())
 
-    tree.script("some/test-one")
-    tree.env.pop("IN_DEBIAN_ROOT", None)
+    tree.script("cluster/test-one")
+    tree.script("cluster/long-two")
     tree.env["BROKEN_GROUP"] = "cephfs"     # which must not end the run
     groups = set(re.findall(r"(?m)^\t(\w+)\) wanted=", INSTALLER.read_text()))
     parts_of_others, not_for_tests_here = {"apt", "python", "samba", "dbench"}, {"bench", "coverage", "node"}
-    assert installed("--all") == groups - parts_of_others - not_for_tests_here
-    assert installed("--full") == installed("--all", "some") == {"build", "sandbox", "tests", "pytest"}
+    assert installed("--part=databases") == groups - parts_of_others - not_for_tests_here
+    assert installed("--full") == installed("--part=databases", "cluster") == {"build", "sandbox", "tests", "pytest"}
 
 
-def test_no_result_stands_for_a_file_that_was_edited_meanwhile(tree):
-    tree.put("doc/page.md", "one")
-    tree.script("some/long-edits", "printf two >doc/page.md; printf one >doc/page.md")
-    tree.script("some/long-other")
-    assert tree.run("--all")[1].endswith("has changed\n1 passed, 0 failed, 1 not run\n")
+def test_a_run_inside_a_test_has_logs_of_its_own(tree, tmp_path):
+    tree.script("some/test-outer", "tests/run some/inner")
+    tree.script("some/test-inner")
+    assert tree.run("some/outer")[::2] == (0, {"test-outer", "test-inner"})
+    assert [len(list(tmp_path.glob(f"logs/{place}some-inner.log"))) for place in ("", "run-*/")] == [0, 1]
 
 
 def test_the_lasting_test_has_all_the_time_beside_the_others(tree, tmp_path):

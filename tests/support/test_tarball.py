@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The tarball that tools/release makes of this tree"""
-# reads verbatim: *
 import pytest
 
 import in_release
@@ -13,7 +12,7 @@ def test_the_real_tarball(tmp_path):
     """It is the same from any clone at any time, and builds without the autotools. Only a clone names its commit."""
     first, second = tmp_path / "first", tmp_path / "second"
     copy(in_release.sources() - {"MANIFEST"}, first)
-    (first / "tests/run").write_text("#!/bin/sh\n")     # this test is one of those that it would wait for
+    (first / "tests/run").write_text("#!/bin/sh\n")     # it would ask for the results of tests
     ok(first, f"sed -i 's/^AC_INIT.*/AC_INIT([cotdb], [9.0.0], [{CONTACT}])/' configure.ac && tools/release update && "
               "tests/unit/cli/packaging")
     commit(first)

@@ -62,13 +62,17 @@ class Timetable:
             self.running.append(test)
             yield test
 
-    def estimate(self) -> str:
-        """How long the waiting tests take, in words"""
+    def seconds(self) -> float:
+        """How long the waiting tests take"""
         trial, ends, now = Timetable(self.waiting, self.times, self.jobs, self.load), [], 0.0
         while trial.waiting or ends:
             ends += [(now + trial.wall_s(test), test) for test in trial.begin()]
             ends.sort(key=lambda end: end[0])
             now, test = ends.pop(0)
             trial.running.remove(test)
+        return now
+
+    def estimate(self) -> str:
         unknown = sum(test.name not in self.times for test in self.waiting)
-        return f"about {now / 60:.0f} min" + f", with a guess for {unknown} that have no figures" * bool(unknown)
+        guess = f", with a guess for {unknown} that have no figures" * bool(unknown)
+        return f"about {self.seconds() / 60:.0f} min{guess}"

@@ -3,7 +3,6 @@
 checkout (or $SANDBOX_BUILD), and its installation into the sandbox's own folder."""
 import fcntl, os, subprocess, sys
 
-import used
 from base import NOT_RUN, PATH, SANDBOX, SOURCE, NotRun, die
 
 BUILD = os.path.abspath(os.environ.get("SANDBOX_BUILD") or SOURCE + "/build")
@@ -15,8 +14,6 @@ CONFIGURE = ["--prefix=/usr", "--sysconfdir=/etc", "--localstatedir=/var", "--ru
 
 def missing(*groups: str) -> str:
     """Installs what is missing of these groups of packages, if it can. Otherwise it returns a line that names it."""
-    for group in groups if "IN_DEBIAN_ROOT" not in os.environ else ():
-        used.note("packages", group)
     done = subprocess.run([SOURCE + "/tools/install-packages", *groups], stderr=subprocess.PIPE, text=True)
     if done.returncode not in (0, NOT_RUN):
         sys.exit(done.stderr.rstrip())

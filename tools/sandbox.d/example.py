@@ -5,7 +5,6 @@ needs no build, so it also serves a sandbox of packages or of another release.
 A statement is a list of words, as they would follow the command crm."""
 import shlex
 
-import used
 from base import SOURCE, die, read
 
 FILE = "doc/examples/cotdb.crm"
@@ -13,7 +12,6 @@ IP_AGENT = "/usr/lib/ocf/resource.d/heartbeat/IPaddr2"
 
 
 def statements() -> list[list[str]]:
-    used.note("source", FILE)
     lines = read(f"{SOURCE}/{FILE}").replace("\\\n", " ").splitlines()
     return [["configure", *shlex.split(line)] for line in lines if line and not line.startswith("#")]
 

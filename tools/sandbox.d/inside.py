@@ -3,11 +3,11 @@
 what runs on it, reaps, and shuts down cleanly on SIGTERM. usr/bin/systemctl has it start what was stopped."""
 import contextlib, ctypes, os, shutil, signal, socket, sys, time
 
-import disk, filesystem, used
+import disk, filesystem
 from base import PATH, SANDBOX, SOURCE, STORAGE, STORE, address, folder, host_name, ip, load_conf, read, \
     spare_address, write
 from daemon import command_line
-from install import installation, layers
+from install import layers
 
 PCMK_ENV = {"PCMK_logfile": "/var/log/pacemaker/pacemaker.log", "PCMK_logfacility": "none",
             "PCMK_panic_action": "reboot"}
@@ -54,7 +54,6 @@ def make_root(conf: dict, k: int) -> None:
     work = mine + "/work"
     upper = f",upperdir={mine}/usr,workdir={work}/usr" if conf.get("is_usr_writable") else ""
     mount("sandbox", root + "/usr", "overlay", 0 if upper else READONLY, layers(conf, k) + upper)
-    used.watch_in_thread(root + "/usr", installation(conf, k))
     for d in "/etc", "/var/lib", "/var/cache":
         mount("sandbox", root + d, "overlay", 0,
               f"lowerdir={d},upperdir={mine}{d},workdir={work}{d}")

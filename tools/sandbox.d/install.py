@@ -5,8 +5,7 @@ import ctypes
 import os
 from pathlib import Path
 
-import used
-from base import HERE, SANDBOX, SOURCE, die, find, folder, load_conf, read, request, write
+from base import HERE, SANDBOX, die, find, folder, load_conf, read, request, write
 
 NEWNS, REC, PRIVATE, READONLY = 0x20000, 16384, 1 << 18, 1      # sched.h, mount.h
 OPEN_TREE, MOVE_MOUNT = 428, 429                # system calls, the same on all architectures but alpha
@@ -19,7 +18,6 @@ def own_programs_copy() -> None:
     """The nodes' /usr gets the modes of its top layer, and those of a clone depend on its owner's umask."""
     for program in Path(HERE).glob("usr/*/*"):
         copy = SANDBOX / program.relative_to(HERE)
-        used.note("source", str(program.relative_to(SOURCE)))
         copy.parent.mkdir(parents=True, exist_ok=True)
         write(copy, program.read_text(), 0o755)
 
@@ -71,7 +69,6 @@ def replace_usr(k: int, init: int) -> None:
     call("unshare", libc.unshare(NEWNS))
     call("mount", libc.mount(None, b"/", None, ctypes.c_ulong(REC | PRIVATE), None))
     call("mount", libc.mount(b"sandbox", place, b"overlay", ctypes.c_ulong(READONLY), layers(load_conf(), k).encode()))
-    used.watch_in_child(place.decode(), installation(load_conf(), k))
     tree = call("open_tree", libc.syscall(OPEN_TREE, AT_FDCWD, place, CLONE_TREE | os.O_CLOEXEC))
     node = os.open(f"/proc/{init}/ns/mnt", os.O_RDONLY | os.O_CLOEXEC)
     call("setns", libc.setns(node, NEWNS))

@@ -2,7 +2,6 @@
 """Linux clients: virtual machines on the nodes' network that mount shares with the kernel's own SMB client.
 
 They run the host's programs, and keep their changes to its files in memory. Each ends with the sandbox."""
-# reads: tests/system/vm/guest/client-init
 import concurrent.futures
 import json
 import os

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """What the addresses of doc/examples/cotdb.crm wait for, by the graphs of Pacemaker's scheduler. No cluster runs."""
-# reads only: doc/examples/cotdb.crm
 import subprocess
 import xml.etree.ElementTree as ET
 

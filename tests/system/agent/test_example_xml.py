@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The sandbox makes the same XML of doc/examples/cotdb.crm as crmsh does, so tests run what users get."""
-# reads only: doc/examples/cotdb.crm
 import os
 import shlex
 import subprocess

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The rule of chaos/ageing with made-up series, and its samples with a process and files that do grow"""
-# reads only:
 import os
 import random
 import shutil

@@ -2,8 +2,6 @@
 """Each fix that health, check and verify can print has a test that tries it, or is listed here with the reason. The
 same holds for each command in a fix or in a reason for waiting. No cluster runs: the tests claim what they try, and
 check their claims when they run."""
-# reads only: tests/system/agent/fixes.py tools/cotdb/health/* tools/picture/* tools/check/* tools/verify/*
-# reads verbatim: tests/system/*/test[-_]* tests/system/*/long-*
 import ast
 import functools
 import json

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """cotdb db backup, the commands that take its file, and what an admin sees of them at a terminal."""
-# reads only: packaging/systemd/cotdb-backup.*
 import configparser
 import json
 import os

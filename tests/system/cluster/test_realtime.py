@@ -7,7 +7,6 @@ import pytest
 
 from harness import cotdb_status
 
-# reads: tests/system/cluster/looping.c
 LOOPING = os.path.dirname(os.path.realpath(__file__)) + "/looping.c"
 NORMAL, REALTIME = ["TS", "-"], ["FF", "1"]
 

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The alert rules, the dashboard and the timer's command, with a real Prometheus that scrapes node_exporter."""
-# reads only: packaging/monitoring/*
 import json
 import re
 import subprocess

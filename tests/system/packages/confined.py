@@ -5,7 +5,6 @@
         sh("apparmor_parser ...")           # and what it changes below /etc, /usr and /var/lib is its own
         m.boot("apparmor")                  # the machine runs confined-init on these files
 """
-# reads: tests/system/vm/guest/*
 import ctypes
 import glob
 import os

@@ -6,7 +6,6 @@ that doc/packages.md has. That includes `make check`. They are kept until one of
 
 $COTDB_PACKAGES: a directory with packages that are to be tested instead.
 """
-# reads: PRODUCT debian/*
 import glob
 import hashlib
 import os
@@ -23,7 +22,8 @@ from build import BUILD                                                         
 
 APT_INSTALL = "apt-get install -y --no-install-recommends "
 # By the build, which takes only C and Python modules from tests/system
-UNUSED = re.compile(r"tests/(support/.*|system/((packages|vm)/.*|.*/((test|long|soak)-[^/.]*|test_\w+\.py)))")
+UNUSED = re.compile(r"tests/(results|times|support/.*"
+                    r"|system/((packages|vm)/.*|.*/((test|long|soak)-[^/.]*|test_\w+\.py)))")
 
 
 def sh(root: DebianRoot, command: str) -> str:

@@ -2,7 +2,6 @@
 """packages.py: the Debian packages (debs.py), installed where nothing else of cotdb is.
 
 In a fresh Debian three nodes serve SMB with them (serve.py). Then they are removed."""
-# reads: tools/sandbox.d/* NEWS tests/unit/* tests/*.[ch] tests/*.mk tests/sim/test-mutants
 import contextlib
 import os
 import pty

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """Each refusal of `cotdb setup --take-over` names its cause and a fix. With that fix, setup passes."""
-# reads: tools/setup/*.c tools/smb_conf/obstacles.c
 import pathlib
 import re
 import sys

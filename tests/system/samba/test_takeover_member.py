@@ -1,7 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`cotdb setup --take-over` of a domain member: each user keeps their ids and rights, there and back."""
-# reads: tests/system/samba/member_client.py tests/system/samba/same_access.py
-# reads verbatim: doc/takeover.md doc/by-hand.md
 import re
 import sys
 

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """`cotdb setup --take-over` with the distributions' smb.conf, with DFS proxies, and with shares that were copied."""
-# reads verbatim: doc/takeover.md
 import re
 import sys
 

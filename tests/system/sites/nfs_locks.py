@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """nfs_locks.py: Linux clients that hold and want locks through different NFS servers, and what they outlast"""
-# reads: tests/system/sites/nfs_client.py
 import collections
 import concurrent.futures
 import pathlib

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """The reader of the NFS exports, held against real Ganeshas without a cluster (doc/nfs-exports.md)"""
-# reads only: tools/nfs_conf/* tools/check/nfs.c tools/check/rules.def lib/jenkins.c tests/system/sites/nfs_findings.c
 import os
 import random
 import re

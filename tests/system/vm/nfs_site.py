@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """nfs_site.py: a lab of two nodes that serve GFS2 as doc/nfs.md says, and two more machines as their clients."""
-# reads: doc/examples/nfs.crm
 import shlex
 import sys
 

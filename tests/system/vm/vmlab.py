@@ -8,7 +8,6 @@
 Nodes are numbered from 1. The configuration and the fence agent are those of the sandbox. A process can have one lab.
 The lab of a test that fails leaves its logs in $TESTS_LOGS, or else in $TMPDIR.
 """
-# reads: tests/system/vm/guest/* tools/sandbox.d/usr/*
 import concurrent.futures
 import contextlib
 import json
@@ -30,7 +29,7 @@ from machines import CLUSTER_NET, CannotStart, Machines, base
 
 sys.path.append(base.SOURCE + "/tests/system/cluster")
 
-import build, conf, example, fix_claims, smbd, used                             # noqa: E401, E402
+import build, conf, example, fix_claims, smbd                                   # noqa: E401, E402
 from harness import Cluster, expect, expect_equal, say, skip                    # noqa: E402, F401
 from inside import PCMK_ENV                                                     # noqa: E402
 
@@ -76,7 +75,6 @@ def files_write(root: str, numbers: range) -> None:
     """What all machines have on top of the host's files: cotdb, the fence agent, and their configuration."""
     if build.READY:
         shutil.copytree(build.READY + "/usr", root + "/usr", symlinks=True)
-        used.watch_in_thread(root + "/usr", build.READY)    # QEMU opens what the machines do
     else:
         build.packages("build")
         build.build(root)
