@@ -17,10 +17,11 @@ SHORT = """docs/demo samba/setup samba/serve samba/verify samba/kept samba/moves
     agent/agent cluster/kill-node cluster/two-nodes cluster/cold-start cluster/cut ctdb/persistent""".split()
 # Quick tests that CI leaves to a part, to save time. No test for lost data, passed locks or access belongs here.
 NOT_IN_CI = """agent/cib-failover agent/other-nodes agent/smbd-conf agent/smbd-upgrade bench/ring chaos/ageing-check
-    cluster/bench cluster/cold-start-cut cluster/cpg-mixed cluster/five-nodes cluster/ipv6 cluster/lock-down
-    cluster/restart-limit cluster/start-fails-alone cluster/start-waits cluster/tickle cluster/two-links
-    cluster/wait-for-all cluster/waits ctdb/addresses ctdb/standby ctdb/standby-two ctdb/subcommands ctdb/traverse
-    samba/desktops samba/multichannel samba/questions samba/rolling-restart samba/top""".split()
+    chaos/health cluster/bench cluster/cold-start-cut cluster/cpg-mixed cluster/five-nodes cluster/ipv6
+    cluster/lock-down cluster/restart-limit cluster/start cluster/start-fails-alone cluster/start-waits cluster/tickle
+    cluster/two-links cluster/wait-for-all cluster/waits ctdb/addresses ctdb/commands ctdb/standby ctdb/standby-two
+    ctdb/subcommands ctdb/traverse fuzz monitoring/prometheus samba/clocks samba/desktops samba/multichannel
+    samba/questions samba/rolling-restart samba/sick-node samba/top""".split()
 TIERS = {"short": {"short"}, "rest": {"full"}, "full": {"short", "full"}, "long": {"long"},
          "named": {"short", "full", "long", "named"}, "soak": {"soak"}}
 # Tests that go to Debian unstable run only when they are named, because its faults must not hold a release up
