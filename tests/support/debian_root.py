@@ -34,7 +34,6 @@ INSTALL = os.path.normpath(HERE + "/../../tools/install-packages")
 INSTALL_GCC = os.path.normpath(HERE + "/../../tools/install-gcc")
 CACHE = os.path.abspath(os.environ.get("COTDB_ROOTS") or "/var/cache/cotdb-tests")
 RELEASES = ["bookworm", "trixie"]       # what cotdb is made for
-OLDEST = "bullseye"                     # has the oldest Pacemaker, corosync and autoconf that it is built with
 BACKPORTS = "trixie-backports"          # has the first Samba with persistent handles, 4.25
 UNSTABLE = "unstable"                   # has what the next releases will have; its root is as old as its first use
 ARCHIVES = "/var/cache/apt/archives"    # where apt keeps the packages that it has downloaded
@@ -256,7 +255,7 @@ class DebianRoot:
     def __init__(self, release, groups=(), binds=(), layers=(), has_gcc=False):
         """binds: (directory here, its place inside) that it shares; layers: what lies above the base, the highest
         first; has_gcc: also without the group "build", which brings it. Unstable never gets that GCC."""
-        known = OLDEST, *RELEASES, BACKPORTS, UNSTABLE
+        known = *RELEASES, BACKPORTS, UNSTABLE
         if release not in known:
             raise NoRoot(f"there is no Debian {release} for tests, but only {', '.join(known)}")
         if why := obstacle():
@@ -273,10 +272,6 @@ class DebianRoot:
         else:
             above = with_packages(self.release, self.groups) if self.groups else self.layers
         layers = [*above, base(stable(self.release)), *([compiler()] if self.has_gcc else [])]
-        if os.environ.get("TESTS_USED") and not self.layers:        # see inputs.py
-            with open(os.environ["TESTS_USED"], "a") as notes:
-                notes.write(f"file {layers[0]}/var/lib/dpkg/status\nsource tools/install-packages\n")
-                notes.write("source tools/install-gcc\n" * self.has_gcc)
         with locked("runs"):        # nobody sweeps a directory that is not locked yet
             sweep()
             self.directory = tempfile.mkdtemp(prefix="run-", dir=CACHE)

@@ -2,9 +2,6 @@
 """Linux clients: virtual machines on the nodes' network that mount shares with the kernel's own SMB client.
 
 They run the host's programs, and keep their changes to its files in memory. Each ends with the sandbox."""
-# reads: tests/system/vm/guest/client-init
-from __future__ import annotations      # Debian 11 has Python 3.9
-
 import concurrent.futures
 import json
 import os
