@@ -147,7 +147,7 @@ def append(link: Link, name: str) -> int:
 
 
 def main() -> None:
-    a = argparse.ArgumentParser(usage=__doc__)
+    a = argparse.ArgumentParser(usage=__doc__.replace("%", "%%"))
     a.add_argument("--conf", required=True)
     a.add_argument("--user", required=True)
     a.add_argument("--kib", type=int, default=256)
