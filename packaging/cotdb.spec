@@ -120,10 +120,10 @@ install -D -p -m 644 packaging/logrotate/cotdb %{buildroot}%{_sysconfdir}/logrot
 %check
 %make_build check
 
+# rpm appends that file to the scriptlet. It fails, so that nothing is installed, while a daemon before 0.7.0 runs.
+%pre -f packaging/before-installation
 %if 0%{?suse_version}
-%pre
 %{?service_add_pre:%service_add_pre %{timers}}
-:
 %endif
 
 %post

@@ -80,6 +80,7 @@ def install(release, place):
     with DebianRoot(release, binds=[(place, "/packages")]) as root:
         sh(root, "apt-get update")
         sh(root, APT_INSTALL + "--reinstall /packages/cotdb_*.deb /packages/libcotdb1_*.deb")
+        expect("engine_sockets" in sh(root, "dpkg-query --control-show cotdb preinst"), "it asks a running daemon")
         loads(root)
         say(sh(root, "/packages/sandbox/debian/tests/programs").strip())
         sh(root, "/packages/sandbox/tools/install-packages sandbox samba")
