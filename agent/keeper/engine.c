@@ -199,6 +199,7 @@ enum keeper_holdup keeper_engine_holdup(const char *run_dir, unsigned int timeou
 		exit_reason_of(a.reason, a.text, text, size);
 		return KEEPER_HOLDUP_CLUSTER;
 	}
+	/* The monitor has to work with any release, and 0.1 names no socket */
 	return a.socket[0] != '\0' ? engine_look(a.socket, deadline_ms, text, size)
 				   : KEEPER_HOLDUP_NONE;
 }

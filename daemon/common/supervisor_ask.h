@@ -1,5 +1,8 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
-/* supervisor_ask.h: a client of the supervisor socket (ipc.h), and of its run file's lock
+/* supervisor_ask.h: a client of the supervisor socket (ipc.h), and of its run file's lock.
+ *
+ * After `make install` the agents' monitor and stop ask the supervisor of any release, and Pacemaker may fence the node
+ * if they fail. So "status" and "stop" never change, and every member of the answer but "state" may be missing.
  */
 #ifndef COTDB_SUPERVISOR_ASK_H
 #define COTDB_SUPERVISOR_ASK_H
@@ -25,7 +28,7 @@ struct supervisor_answer {
 	bool is_final;
 	int ocf;
 	pid_t pid, engine_pid;
-	char socket[128]; /* of Samba and the ctdb command; "": an older daemon does not tell */
+	char socket[128]; /* of Samba and the ctdb command; "": release 0.1 does not tell */
 	char text[512];
 	char refusal[512]; /* of a reload; "": none */
 };

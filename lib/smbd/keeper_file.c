@@ -2,7 +2,8 @@
 /*
  * keeper_file.c: the run file, RUN_DIR/smbd-NAME.run: seven lines (state, address, port, Samba's lock
  * directory, words, who started it, interfaces) that outlive the keeper, and the lock that does not.
- * An older keeper's has no seventh, and nothing of samba-dcerpcd in the sixth.
+ * That of release 0.1 has no seventh, and nothing of samba-dcerpcd in the sixth. It has to stay readable, because
+ * after `make install` the agent's monitor and stop meet the keeper of any release.
  *
  * The lock is a plain POSIX one, so that F_GETLK tells who holds it: the keeper opens the file once
  * and its children do not get it.

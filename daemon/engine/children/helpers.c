@@ -147,6 +147,8 @@ static void supervisor_packet(struct channel *ch, enum ipc_type type, struct cur
 	case IPC_SUPERVISOR:
 		if (cursor_u32(c, &inc.pnn.v) || cursor_u32(c, &flag))
 			break;
+		/* After `make install` a supervisor of any release may start this engine. If its message were
+		 * dropped for lack of is_lost, the core would have a wrong picture of whom to fence. */
 		if (flag == 0)
 			events_supervisor_gone(e, inc.pnn,
 					       cursor_u32(c, &is_lost) == 0 && is_lost != 0);

@@ -16,7 +16,7 @@ void events_look(struct engine *e);
 
 /* A supervisor has retired that incarnation */
 void events_resolved(struct engine *e, struct incarnation inc, bool is_left);
-/* is_lost: it has not left in order. An older supervisor on this node never says so. */
+/* is_lost: it has not left in order. A supervisor before release 0.3 never says so. */
 void events_supervisor_gone(struct engine *e, struct pnn pnn, bool is_lost);
 /* by: the node that carried it out; requester: Pacemaker's client and its node. "": not known */
 void events_fenced(struct engine *e, struct incarnation inc, const char *by, const char *requester);
