@@ -5,7 +5,7 @@
  * The checksum is in the header of a record without a value. Samba takes that for a deleted record, and all of its
  * traverses skip it (traverse_persistent_callback() and its siblings in source3/lib/dbwrap/dbwrap_ctdb.c).
  *
- * Older releases and ctdbd keep that record and pass it on, but do not update it. So it has a seal, which is a hash of
+ * ctdbd keeps that record but does not update it, and neither did the first releases. So it has a seal, which is a hash of
  * the checksum and of the version that it belongs to. Every commit of theirs changes the version, and the file then
  * counts as having no checksum.
  */

@@ -45,7 +45,6 @@ struct work {
 	struct worker_read read;
 	uint64_t total; /* IPC_WORK_CHECK and the like */
 	struct worker_write write;
-	bool is_batch;	       /* IPC_WORK_DUMP, from read.chain on */
 	struct slice attached; /* the data, if it is in the same packet */
 	uint8_t *data;
 };
@@ -219,16 +218,12 @@ static int answer_kept(void *arg)
 	return answer(IPC_WORK_KEPT, work->cookie);
 }
 
-/* An engine that names no chain takes all at once */
 static int work_dump(const struct work *work, struct worker_file *f)
 {
 	uint32_t chain = work->read.chain;
 	uint64_t checksum = 0;
-	int rc;
+	const int rc = worker_dump(IPC_FD, f->tdb, work->cookie, &chain, &checksum);
 
-	do
-		rc = worker_dump(IPC_FD, f->tdb, work->cookie, &chain, &checksum);
-	while (rc == 0 && !work->is_batch && chain != CORE_CHAIN_END);
 	return answer_done(work, rc, chain, &checksum);
 }
 
@@ -238,7 +233,6 @@ static bool written_checksum(struct worker *wk, const struct work *work, uint64_
 	struct worker_file *f;
 
 	return (work->type == IPC_WORK_APPLY || work->type == IPC_WORK_REPLACE) &&
-	       (work->write.new_chains == 0 || work->write.installs) &&
 	       worker_cache_open(&wk->cache, work->path, (int)work->tdb_flags, &f) == 0 &&
 	       checksum_get(f->tdb, checksum) == 0;
 }
@@ -343,18 +337,18 @@ static int read_decode(struct cursor *c, struct worker_read *r)
 	       cursor_u32(c, &r->with_empty) || cursor_u32(c, &r->chains);
 }
 
-/* Engines of older releases end earlier */
 static int write_decode(struct cursor *c, enum ipc_type type, struct worker_write *w)
 {
-	uint32_t is_whole = 0, keeps = 0, has_past = 0, flags = 0;
+	uint32_t is_whole = 0, keeps, has_past, flags;
 
+	if (type == IPC_WORK_CHECK && c->left == 0)
+		return 0;
 	if ((type == IPC_WORK_APPLY &&
 	     (cursor_u32(c, &w->change.generation) || cursor_u32(c, &w->change.tag) ||
 	      cursor_u32(c, &is_whole))) ||
-	    (c->left > 0 && (cursor_u32(c, &keeps) || cursor_u32(c, &has_past) || has_past > 1 ||
-			     (has_past != 0 && history_of_read(c, &w->past)))) ||
-	    (c->left > 0 && cursor_u32(c, &w->new_chains)) ||
-	    (c->left > 0 && (cursor_u32(c, &flags) || cursor_u64(c, &w->position))))
+	    cursor_u32(c, &keeps) || cursor_u32(c, &has_past) || has_past > 1 ||
+	    (has_past != 0 && history_of_read(c, &w->past)) || cursor_u32(c, &w->new_chains) ||
+	    cursor_u32(c, &flags) || cursor_u64(c, &w->position))
 		return -EBADMSG;
 	w->change.is_whole = is_whole != 0;
 	w->change.deletes = (flags & IPC_WRITE_DELETES) != 0;
@@ -362,7 +356,6 @@ static int write_decode(struct cursor *c, enum ipc_type type, struct worker_writ
 	w->has_past = has_past != 0;
 	w->may_log = (flags & IPC_WRITE_MAY_LOG) != 0;
 	w->is_built = (flags & IPC_WRITE_IS_BUILT) != 0;
-	w->installs = (flags & IPC_WRITE_INSTALLS) != 0;
 	w->may_rename = (flags & IPC_WRITE_MAY_RENAME) != 0;
 	return 0;
 }
@@ -383,8 +376,7 @@ static int rest_decode(struct cursor *c, struct work *work)
 		return write_decode(c, work->type, &work->write) ||
 		       (c->left > 0 && cursor_block(c, IPC_MAX, &work->attached));
 	case IPC_WORK_DUMP:
-		work->is_batch = c->left > 0;
-		return work->is_batch ? cursor_u32(c, &work->read.chain) : 0;
+		return cursor_u32(c, &work->read.chain);
 	case IPC_WORK_SPOOL:
 	case IPC_WORK_BUILD:
 		return cursor_u64(c, &work->write.position);

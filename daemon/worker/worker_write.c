@@ -40,7 +40,7 @@ static int successor_install(const struct worker_write *w, int rc)
 {
 	char successor[SAVE_PATH_SIZE], saved_path[SAVE_PATH_SIZE];
 
-	if (w->tdb != NULL || !w->installs)
+	if (w->tdb != NULL)
 		return rc;
 	(void)successor_of(w->path, successor);
 	if (rc == 0)

@@ -13,7 +13,7 @@ struct worker_write {
 	int tdb_flags;
 	uint32_t new_chains; /* of that new file */
 	struct core_change change;
-	bool keeps, has_past, may_log, may_rename, is_built, installs;
+	bool keeps, has_past, may_log, may_rename, is_built;
 	struct history_of past;
 	uint64_t position;
 	struct worker_apply apply;

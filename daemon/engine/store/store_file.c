@@ -246,7 +246,7 @@ void store_db_settle(struct store_db *db)
 			    db->name, db->path, strerror(-rc));
 }
 
-/* Only a file that was last written by an older release has no checksum of its own */
+/* Only a file that was last written by ctdbd or an early release has no checksum of its own */
 void store_db_condemn(struct store_db *db)
 {
 	uint64_t stored;

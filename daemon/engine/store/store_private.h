@@ -16,7 +16,6 @@ struct store_worker {
 	struct store *store;
 	struct channel channel;
 	bool is_retry_armed, is_restarted;
-	bool takes_attached; /* a job's data in the same packet; one of release 0.5 does not */
 	loop_timer retry_timer;
 	unsigned int failures;	     /* starts in a row that have failed, or have not lasted */
 	uint64_t started_ms, cookie; /* of its job; an answer with another cookie is late */
@@ -66,7 +65,7 @@ struct store_before {
 	struct history_of past;
 };
 
-/* daemon/files/checksum.h. A worker of an older release reports none. */
+/* daemon/files/checksum.h. */
 struct store_checksum {
 	bool is_known;
 	bool

@@ -160,10 +160,9 @@ static void read_packet(struct channel *ch, enum ipc_type type, struct cursor *c
 		read_end(s, x, next_chain, is_incomplete ? -EMSGSIZE : 0);
 		return;
 	case IPC_WORK_FAILED:
-		if (cursor_text(c, text, sizeof(text)))
+		if (cursor_text(c, text, sizeof(text)) || cursor_u32(c, &error))
 			break;
-		if (cursor_u32(c, &error) == 0 &&
-		    store_stop_if_damaged(s->engine, x->db, -(int)error))
+		if (store_stop_if_damaged(s->engine, x->db, -(int)error))
 			return;
 		log_error("cannot read a database: %s; the traverse is incomplete; repeat the "
 			  "command | db=%s",

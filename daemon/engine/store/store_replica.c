@@ -92,16 +92,13 @@ static void replaced_journal(const struct store *s, const struct store_db *db, c
 		    db->name, event.node);
 }
 
-/* The worker has put a new file in the place of the damaged one, unless it has failed, or is of an older release,
- * which leaves it beside that */
+/* The worker has put a new file in the place of the damaged one, unless it has failed */
 static int damaged_replaced(struct store *s, struct store_db *db, int rc)
 {
 	char path[sizeof(db->path) + sizeof(ASIDE_UNFINISHED)];
 
-	(void)snprintf(path, sizeof(path), "%s" ASIDE_UNFINISHED, db->path);
-	if (rc == 0 && (access(path, F_OK) == 0 || errno != ENOENT))
-		rc = -EPROTO;
 	if (rc != 0) {
+		(void)snprintf(path, sizeof(path), "%s" ASIDE_UNFINISHED, db->path);
 		(void)unlink(path);
 		return rc;
 	}
@@ -197,13 +194,10 @@ static void job_packet(struct channel *ch, enum ipc_type type, struct cursor *c)
 	w->failures = 0;
 	if (x->type != IPC_WORK_MEND) /* which follows each death */
 		x->db->deaths = 0;
-	if (type == IPC_WORK_DONE && !cursor_u32(c, &error) && error < 4096) {
-		/* A worker of an older release, after a downgrade, answers checks without one */
-		if (cursor_u64(c, &position) != 0)
-			position = 0;
+	if (type == IPC_WORK_DONE && !cursor_u32(c, &error) && error < 4096 &&
+	    !cursor_u64(c, &position)) {
 		x->checksum.is_known = cursor_u64(c, &x->checksum.sum) == 0;
 		x->has_room = x->checksum.is_known && cursor_u8(c, &has_room) == 0 && has_room != 0;
-		w->takes_attached |= x->has_room;
 		job_done(w->store, x, -(int)error, position);
 	} else if (type == IPC_WORK_FAILED && !cursor_text(c, text, sizeof(text))) {
 		log_error("%s", text);
@@ -240,7 +234,6 @@ static void job_worker_lost(struct store_worker *w)
 	struct store_job *x = w->job;
 
 	w->job = NULL;
-	w->takes_attached = false;
 	if (x != NULL) {
 		x->worker = NULL;
 		x->read_bytes = 0;
@@ -321,7 +314,7 @@ static int job_send(struct store_worker *w, struct store_job *x)
 {
 	uint8_t buf[IPC_MAX];
 	struct writer out = store_worker_job(w, x->type, x->db, buf);
-	const bool is_attached = w->takes_attached && x->len > 0 && x->len <= SMALL_COMMIT_BYTES &&
+	const bool is_attached = x->len > 0 && x->len <= SMALL_COMMIT_BYTES &&
 				 (x->type == IPC_WORK_CHECK || x->type == IPC_WORK_APPLY);
 	int rc;
 

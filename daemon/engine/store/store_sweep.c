@@ -128,10 +128,9 @@ static void sweep_packet(struct channel *ch, enum ipc_type type, struct cursor *
 			sweep_assign(s);
 		return;
 	case IPC_WORK_FAILED:
-		if (cursor_text(c, text, sizeof(text)))
+		if (cursor_text(c, text, sizeof(text)) || cursor_u32(c, &error))
 			break;
-		if (cursor_u32(c, &error) == 0 &&
-		    store_stop_if_damaged(s->engine, x->db, -(int)error))
+		if (store_stop_if_damaged(s->engine, x->db, -(int)error))
 			return;
 		log_error("cannot read a database for the recovery: %s; retrying a few times, then "
 			  "restarting cotdb-engine | db=%s",

@@ -18,6 +18,7 @@
 #include <tdb.h>
 #include <cmocka.h>
 #include "daemon/core/core.h"
+#include "daemon/files/records.h"
 #include "tests/unit/daemon/helper_process.h"
 #include "tests/unit/mutexes.h"
 
@@ -307,68 +308,51 @@ static void another_file_of_the_same_name_is_opened_anew(void **state)
 	unlock();
 }
 
-/* What the engine of release 46be3a9 sends: it may have been running when this worker was installed
- */
-static void old_engine_asks(enum ipc_type type, const char *file, struct slice data)
+static constexpr size_t BEFORE_BYTES = 24; /* ipc.h; without a past */
+
+/* What release 0.7 sends for a commit, without the last `cut` bytes. Whether the worker has stored it */
+static bool commit_is_stored(size_t cut)
 {
 	static uint8_t buf[IPC_MAX];
-	struct writer w = ipc_begin(buf, type);
-	uint32_t errnum = 1;
-	uint64_t cookie = 0;
-	struct cursor c;
-
-	writer_u64(&w, 4711);
-	writer_text(&w, file);
-	writer_u32(&w, TDB_DISALLOW_NESTING);
-	writer_u64(&w, data.len);
-	if (type == IPC_WORK_APPLY) {
-		writer_u32(&w, 17);	/* generation */
-		writer_u32(&w, 0xabcd); /* tag */
-		writer_u32(&w, 0);	/* not the whole content */
-	}
-	assert_int_equal(ipc_send(h.fd, &w), 0);
-	if (data.len > 0) {
-		w = ipc_begin(buf, IPC_WORK_DATA);
-		writer_block(&w, data.p, data.len);
-		assert_int_equal(ipc_send(h.fd, &w), 0);
-	}
-	assert_int_equal(helper_process_next(&h, &c, HELPER_BOUND_MS), IPC_WORK_DONE);
-	/* The engines of 0.1 and 0.2 read no further */
-	assert_int_equal(cursor_u64(&c, &cookie) || cursor_u32(&c, &errnum), 0);
-	assert_int_equal(cookie, 4711);
-	assert_int_equal(errnum, 0);
-}
-
-static void it_writes_for_an_engine_of_the_first_release(void **state)
-{
-	uint8_t records[64], value[RECORD_HEADER_SIZE + 1] = { [RECORD_HEADER_SIZE] = 'v' };
-	struct writer w = writer_of(records, sizeof(records));
+	struct writer w = ipc_begin(buf, IPC_WORK_APPLY);
 	struct tdb_context *db;
-	uint32_t noted[2];
-	TDB_DATA found;
+	struct core_content name;
+	struct cursor c;
 	char file[128];
 
-	(void)state;
 	snprintf(file, sizeof(file), "%s/persistent.tdb.0", dir);
 	db = tdb_open(file, 7, TDB_DISALLOW_NESTING, O_RDWR | O_CREAT, 0600);
 	assert_non_null(db);
-	writer_text(&w, "k");
-	writer_block(&w, value, sizeof(value));
-	old_engine_asks(IPC_WORK_REPLACE, file, slice_of(records, w.len));
-	found = tdb_fetch(db, data_of("k"));
-	assert_int_equal(found.dsize, sizeof(value));
-	assert_memory_equal(found.dptr, value, sizeof(value));
-	free(found.dptr);
-	old_engine_asks(IPC_WORK_APPLY, file, slice_of(NULL, 0));
-	found = tdb_fetch(db, (TDB_DATA){ (unsigned char *)SEQUENCE_KEY, sizeof(SEQUENCE_KEY) });
-	assert_true(found.dsize >= RECORD_HEADER_SIZE);
-	memcpy(&noted[0], found.dptr + GENERATION_OFFSET, sizeof(noted[0]));
-	memcpy(&noted[1], found.dptr + TAG_OFFSET, sizeof(noted[1]));
-	assert_int_equal(noted[0], 17);
-	assert_int_equal(noted[1], 0xabcd);
-	free(found.dptr);
+	writer_u64(&w, 4711);
+	writer_text(&w, file);
+	writer_u32(&w, TDB_DISALLOW_NESTING);
+	writer_u64(&w, 0);	/* total */
+	writer_u32(&w, 17);	/* generation */
+	writer_u32(&w, 0xabcd); /* tag */
+	writer_u32(&w, 0);	/* not the whole content */
+	writer_zero(&w, BEFORE_BYTES - cut);
+	assert_int_equal(ipc_send(h.fd, &w), 0);
+	if (cut > 0)
+		assert_true(helper_process_logs(&h, LOG_ERR));
+	assert_int_equal(helper_process_next(&h, &c, HELPER_BOUND_MS), cut > 0 ? 0 : IPC_WORK_DONE);
+	name = records_name(db);
 	tdb_close(db);
 	(void)unlink(file);
+	return name.generation == 17 && name.tag == 0xabcd;
+}
+
+/* After `make install`, such an engine may start this worker */
+static void it_stores_nothing_for_an_engine_of_release_0_1(void **state)
+{
+	(void)state;
+	assert_true(commit_is_stored(0));
+	assert_false(commit_is_stored(BEFORE_BYTES));
+}
+
+static void it_stores_nothing_without_flags_and_position(void **state)
+{
+	(void)state;
+	assert_false(commit_is_stored(sizeof(uint32_t) + sizeof(uint64_t)));
 }
 
 static void nonsense_ends_it(void **state)
@@ -401,7 +385,9 @@ int main(void)
 						tear_down),
 		cmocka_unit_test_setup_teardown(another_file_of_the_same_name_is_opened_anew,
 						set_up, tear_down),
-		cmocka_unit_test_setup_teardown(it_writes_for_an_engine_of_the_first_release,
+		cmocka_unit_test_setup_teardown(it_stores_nothing_for_an_engine_of_release_0_1,
+						set_up, tear_down),
+		cmocka_unit_test_setup_teardown(it_stores_nothing_without_flags_and_position,
 						set_up, tear_down),
 		cmocka_unit_test_setup_teardown(nonsense_ends_it, set_up, tear_down),
 	};

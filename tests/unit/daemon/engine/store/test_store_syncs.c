@@ -160,19 +160,6 @@ static void the_node_stops_before_the_log_is_gone(void **state)
 	assert_int_equal(opened(w).seq, 5);
 }
 
-/* A worker of an older release reports success, and has left the new file beside the damaged one */
-static void a_file_that_was_not_installed_is_no_success(void **state)
-{
-	struct world *w = *state;
-
-	open_damaged(w);
-	restore_begin(w);
-	answer_wait(w, false);
-	shell("cd %s/persistent && mv p.tdb.2 p.tdb.2.tmp && mv p.tdb.2.damaged-* p.tdb.2", w->dir);
-	assert_int_equal(restore_end(w), -EPROTO);
-	assert_non_null(store_db_damage(&w->engine, P));
-}
-
 static void the_start_saves_the_log_of_a_removed_file(void **state)
 {
 	struct world *w = *state;
@@ -262,7 +249,6 @@ static int tests_run(void)
 		WORLD(a_worker_replaces_it_by_a_transfer),
 		WORLD(the_worker_dies_before_it_has_answered),
 		WORLD(the_node_stops_before_the_log_is_gone),
-		WORLD(a_file_that_was_not_installed_is_no_success),
 		WORLD(the_start_saves_the_log_of_a_removed_file),
 		WORLD(a_file_that_appears_later_is_not_reshaped),
 	};
