@@ -15,8 +15,8 @@ enum forward_order {
 	FORWARD_PROVE, /* FORWARD_BROKEN follows, unless the client answers in time */
 	FORWARD_HOLD,  /* drop its requests. FORWARD_QUIET or FORWARD_RESUMED follows. */
 	FORWARD_RESUME,
-	FORWARD_CONFIRM, /* FORWARD_STILL_QUIET or FORWARD_RESUMED follows */
-	FORWARD_HOLD_IDLE, /* as FORWARD_HOLD, if it is idle and stays so. Release 0.6 ignores this. */
+	FORWARD_CONFIRM,   /* FORWARD_STILL_QUIET or FORWARD_RESUMED follows */
+	FORWARD_HOLD_IDLE, /* as FORWARD_HOLD, if it is idle and stays so */
 };
 
 enum forward_verdict {

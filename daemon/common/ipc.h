@@ -21,8 +21,9 @@
  * as --boot_id=HEX. The supervisor alone checks options for sense; the others trust them.
  *
  * A package is installed while the daemon runs, and what is started from then on is of another
- * release than its parent: so nothing that a child is told changes its place or its meaning. What
- * is new comes last, and may be missing.
+ * release than its parent: the next one, or the previous one. So nothing that a child is told changes
+ * its place or its meaning. What is new comes last, and may be missing for one release. A job that
+ * lacks anything else is refused, never guessed at.
  */
 #ifndef COTDB_IPC_H
 #define COTDB_IPC_H
@@ -44,11 +45,10 @@
 
 enum ipc_write {
 	IPC_WRITE_DELETES = 1,	  /* as in struct core_change */
-	IPC_WRITE_MAY_LOG = 2,	  /* this engine recovers and closes logs (daemon/files/wal.h) */
+	IPC_WRITE_MAY_LOG = 2,	  /* the database is persistent (daemon/files/wal.h) */
 	IPC_WRITE_MAY_RENAME = 4, /* no client has the file open, so a new one may take its place */
 	IPC_WRITE_IS_BUILT = 8,	  /* IPC_WORK_BUILD has made that one */
-	IPC_WRITE_INSTALLS =
-	    16, /* the new file takes the place of a damaged one; else it stays beside it */
+	IPC_WRITE_INSTALLS = 16, /* with each hash size, or release 0.7 leaves the new file aside */
 };
 
 enum ipc_type {
@@ -65,7 +65,7 @@ enum ipc_type {
 	IPC_STOP,	    /* (none) */
 	IPC_RESOLVED, /* u32 pnn, u64 boot id, u32 is_left: a supervisor has said LEFT or REVOKED */
 	IPC_SUPERVISOR, /* u32 pnn, u32: a supervisor is not in the group (0), is (1), has told what
-			   it runs (2); u32 is_lost (not from older ones): it left without a word */
+			   it runs (2); u32 is_lost: it left without a word */
 	IPC_STARTED,	/* u32 pnn, u64 boot id: an incarnation that may be active */
 	IPC_WRITTEN,	/* u32 generation: IPC_PERSIST is done, or has failed and was logged */
 	IPC_OPTIONS =
@@ -77,14 +77,14 @@ enum ipc_type {
 	IPC_LOCK_CHECK,
 	IPC_LOCK_RELEASE,
 	/* These two are answered by IPC_WITNESS_RESULT */
-	IPC_WITNESS_READ, /* u8 is_poll, which may be missing */
+	IPC_WITNESS_READ, /* u8 is_poll */
 	IPC_WITNESS_WRITE, /* u64 number, bytes: a table of floors, cut off if it is above IPC_WITNESS_MAX */
 	/* reclock helper -> engine */
 	IPC_LOCK_RESULT =
 	    96, /* u32 enum core_reclock_result, u64 dev, u64 ino, u64 size, u64 latency us, text */
 	IPC_WITNESS_RESULT, /* u32 enum core_witness_result, u64 number, bytes table, text error */
 	/* engine -> cotdb-floors, and back */
-	/* u8 is_last, bytes: the next part of FLOORS_FILE; bytes, which may be empty or missing: MEMBERS_FILE */
+	/* u8 is_last, bytes: the next part of FLOORS_FILE; bytes, which may be empty: MEMBERS_FILE */
 	IPC_FLOORS_PART = 112,
 	IPC_FLOORS_SAVED, /* u32 errno */
 	/* engine -> Pacemaker helper */
@@ -95,19 +95,18 @@ enum ipc_type {
 	IPC_NODE_ATTRIBUTES,   /* text state, u32 generation, text leader's name */
 	IPC_FENCE_RESUME, /* u32 nodeid, text node name, u64 boot id, bytes of IPC_FENCE_BASED: a
 			     watch that an earlier helper had begun goes on */
-	IPC_ADDRESSES_WANTED, /* (none): this engine understands IPC_ADDRESSES and IPC_NODE_STANDBY,
-				 which are not sent without */
+	IPC_ADDRESSES_WANTED, /* (none): send IPC_ADDRESSES and IPC_NODE_STANDBY from now on */
 	IPC_STANDBY, /* u64 ticket, u32 nodeid, text node name, u32 enum standby, u32 seconds (of a
 			ban), to the end u32 nodeids (if any, one of them has to stay in service):
 			answered by IPC_STANDBY_DONE */
-	IPC_VETOES_WANTED, /* (none): this engine understands IPC_FENCING_VETOES */
+	IPC_VETOES_WANTED, /* (none): send IPC_FENCING_VETOES from now on */
 	IPC_LINKS_DOWN, /* to the end, text address: all that are to stay off this node, the most urgent first. After
-			   each IPC_ADDRESSES that has interfaces, and when they change */
-	IPC_SMBD_WANTED, /* (none): this engine understands IPC_SMBD */
+			   each IPC_ADDRESSES, and when they change */
+	IPC_SMBD_WANTED, /* (none): send IPC_SMBD from now on */
 	/* Pacemaker helper -> engine */
 	IPC_FENCED =
-	    160, /* u32 nodeid, u64 boot id: fenced after the watch of that boot id began. Then, which may be
-		    missing: text node that carried it out, text who asked for it */
+	    160, /* u32 nodeid, u64 boot id: fenced after the watch of that boot id began. Then text
+		    node that carried it out, text who asked for it */
 	IPC_FENCE_FAILED, /* u32 nodeid, u64 boot id, text */
 	IPC_TOPOLOGY,	  /* u32 reason, text: verdict, repeated when the CIB changes it */
 	IPC_PACEMAKER_UP, /* u32 is_connected, text: CIB and fencer */
@@ -119,12 +118,12 @@ enum ipc_type {
 			     known there */
 	IPC_NODE_KEPT_OFF, /* u32 nodeid, u32: cotdb never runs on it (1), or may (0) */
 	IPC_ADDRESSES, /* u32 n, n x (text address, text id of its resource): all addresses of the
-			      CIB that move with smbd, now and when they change. Then their interfaces on this node, which
-			      may be missing: u8 1, n x (u8 enum address_nic, text name) */
+			      CIB that move with smbd, now and when they change. Then their interfaces on this node:
+			      u8 1, n x (u8 enum address_nic, text name) */
 	IPC_NODE_STANDBY,   /* u32 nodeid, u32 enum standby: now, and when it changes */
 	IPC_STANDBY_DONE,   /* u64 ticket, u32 errno, text why not */
 	IPC_FENCING_VETOES, /* 1024 x u16: by nodeid, a set of lib/veto.h; now, and when it changes */
-	IPC_SMBD, /* u8 enum smbd_state, text path of its smb.conf, u8 is_active_passive; since 0.6, to the end, u32 nodeid of
+	IPC_SMBD, /* u8 enum smbd_state, text path of its smb.conf, u8 is_active_passive; to the end, u32 nodeid of
 		     each node where smbd is started: now, and after each change of the CIB */
 	/* engine -> TDB worker */
 	IPC_WORK_LOCK =
@@ -145,10 +144,10 @@ enum ipc_type {
 	IPC_WORK_REPLACE, /* ... BEFORE: all records become these (worker_transfer.h) */
 	/* BEFORE: u32 1: keep a copy first, u32 n, n x past (history_file.h); u32 hash size: if not 0, the file is
 	   damaged, and all is done in a new one beside it (save.h); u32 enum ipc_write, u64 position: in the log, as the
-	   last IPC_WORK_DONE had it, or the bytes that were spooled before these; bytes: the data, in place of
-	   IPC_WORK_DATA, for a worker that has reported has_room. It may end at each semicolon, or be missing. */
+	   last IPC_WORK_DONE had it, or the bytes that were spooled before these; bytes: the data, unless it follows as
+	   IPC_WORK_DATA. A check may leave out all of BEFORE. */
 	IPC_WORK_MEND, /* ... (total is 0): what a rolled back commit has left is filled with 0 */
-	IPC_WORK_DUMP, /* ... (total is 0), u32 chain: a batch from there on; if that is missing, all. Answered by
+	IPC_WORK_DUMP, /* ... (total is 0), u32 chain: a batch from there on. Answered by
 			  IPC_WORK_PART first */
 	IPC_WORK_DATA, /* bytes */
 	IPC_WORK_SPOOL, /* as IPC_WORK_CHECK up to total, u64 position: more bytes for IPC_WORK_REPLACE */
@@ -156,7 +155,7 @@ enum ipc_type {
 	/* TDB worker -> engine */
 	IPC_WORK_LOCKED =
 	    224,	 /* u64 cookie: the chain lock (or all-record lock) is held by the worker */
-	IPC_WORK_FAILED, /* u64 cookie, text, u32 errno (not up to release 0.3) */
+	IPC_WORK_FAILED, /* u64 cookie, text, u32 errno */
 	IPC_WORK_RECORDS,   /* u64 cookie, u32 next chain, u32 n, n x (u64 rsn, u32 dmaster, u32
 			       flags, bytes key) */
 	IPC_WORK_SWEPT,	    /* u64 cookie: all records were read */
@@ -172,7 +171,7 @@ enum ipc_type {
 	/* reclock helper, TDB worker -> engine, at any time */
 	IPC_LOG = 256, /* u32 level (syslog's, and LOG_LEVEL_TRACE), text: to be logged */
 	/* engine -> cotdb-watch, each second: u32 pnn, u8 is_active, the data of IPC_SMBD, three u64 that change with the
-	   CIB, the registry and the accounts, the other nodes' mounts as struct serving_mounts; since 0.5, a u64 that
+	   CIB, the registry and the accounts, the other nodes' mounts as struct serving_mounts, a u64 that
 	   changes with secrets.tdb, and u8 is_stalled: clients may be waiting for the engine */
 	IPC_WATCH_STATE = 288,
 	/* cotdb-watch -> engine, each second (serving.h) */
@@ -206,7 +205,7 @@ int ipc_receive(int fd, void *buf, struct cursor *c);
  *   request "stop"              begins a stop; answered when the daemon is about to exit (connection
  *                               ends with the process)
  *   request "reload\nLINES"     takes these options (options_reload.h) and answers at once, with "refusal": a
- *                               sentence, if it has kept the old ones. Release 0.2 closes the connection.
+ *                               sentence, if it has kept the old ones.
  *   answer  {"state":"active|starting|degraded|stopping|failed", "reason":"no-quorum", "text":"...",
  *            "is_final":false, "ocf":1, "generation":17, "leader":0, "pnn":0, "node":"node1",
  *            "pid":1, "engine_pid":2, "restarts":0, "supervisor":"running", "since_ms":1234}

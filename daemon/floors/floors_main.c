@@ -22,14 +22,13 @@ static int file_save(const struct options *o, const char *name, struct slice byt
 }
 
 /* The members come first, because the new table may no longer name some of them */
-static int table_save(const struct options *o, const struct writer *table, struct cursor *rest)
+static int table_save(const struct options *o, const struct writer *table, struct slice members)
 {
 	uint8_t buf[IPC_MAX];
 	struct writer w = ipc_begin(buf, IPC_FLOORS_SAVED);
-	struct slice members;
 	int rc = table->failed ? -EOVERFLOW : 0;
 
-	if (rc == 0 && !cursor_block(rest, IPC_MAX, &members) && members.len > 0)
+	if (rc == 0 && members.len > 0)
 		rc = file_save(o, MEMBERS_FILE, members);
 	if (rc == 0)
 		rc = file_save(o, FLOORS_FILE, slice_of(table->p, table->len));
@@ -42,7 +41,7 @@ int main(int argc, char **argv)
 	static uint8_t bytes[CORE_FLOORS_MAX], buf[IPC_MAX];
 	struct writer table = writer_of(bytes, sizeof(bytes));
 	struct options o;
-	struct slice part;
+	struct slice part, members;
 	struct cursor c;
 	uint8_t is_last;
 	int type, rc = helper_begin(argc, argv, "cotdb-floors", &o);
@@ -50,11 +49,12 @@ int main(int argc, char **argv)
 	if (rc != 0)
 		return rc;
 	while ((type = ipc_receive(IPC_FD, buf, &c)) == IPC_FLOORS_PART &&
-	       !cursor_u8(&c, &is_last) && !cursor_block(&c, IPC_MAX, &part)) {
+	       !cursor_u8(&c, &is_last) && !cursor_block(&c, IPC_MAX, &part) &&
+	       !cursor_block(&c, IPC_MAX, &members)) {
 		writer_bytes(&table, part.p, part.len);
 		if (is_last == 0)
 			continue;
-		if (table_save(&o, &table, &c) != 0)
+		if (table_save(&o, &table, members) != 0)
 			break;
 		table = writer_of(bytes, sizeof(bytes));
 	}

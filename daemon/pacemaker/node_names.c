@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * node_names.c: see node_names.h. The file is beside the one of the last generation (persist.c),
- * which older daemons read and which therefore cannot take the names:
+ * node_names.c: see node_names.h. The file is beside the one of the last generation (persist.c):
  *
  *   cotdb-names 1
  *   3 fs7

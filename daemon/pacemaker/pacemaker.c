@@ -114,7 +114,7 @@ static int on_incarnation(struct pacemaker *p, enum ipc_type type, struct cursor
 	struct cursor base = { 0 };
 	struct slice bytes;
 	uint64_t boot_id;
-	uint32_t nodeid, is_in_ring = 1; /* older engines do not say: all vetoes hold */
+	uint32_t nodeid, is_in_ring = 0;
 
 	if (cursor_u32(c, &nodeid) || cursor_text(c, name, sizeof(name)) || cursor_u64(c, &boot_id))
 		return -EBADMSG;
@@ -125,7 +125,7 @@ static int on_incarnation(struct pacemaker *p, enum ipc_type type, struct cursor
 		if (fence_watch_read(&watch, &base) || cursor_end(&base))
 			return -EBADMSG;
 	}
-	if (type == IPC_FENCE_REQUEST && c->left > 0 && cursor_u32(c, &is_in_ring))
+	if (type == IPC_FENCE_REQUEST && cursor_u32(c, &is_in_ring))
 		return -EBADMSG;
 	if (cursor_end(c))
 		return -EBADMSG;

@@ -91,7 +91,7 @@ struct attributes {
 /* ---- pacemaker_addresses.c: addresses that move with smbd ---- */
 
 struct addresses {
-	bool is_wanted; /* the engine understands them */
+	bool is_wanted; /* the engine has asked for them */
 	uint8_t *told;	/* the packet with them; NULL: none was sent */
 	size_t told_len;
 	char *wrong; /* what the log has said of those that cannot be used */
@@ -120,7 +120,7 @@ struct standbys {
 /* ---- pacemaker_vetoes.c: what forbids a fencing ------------------------------------------------- */
 
 struct vetoes {
-	bool is_wanted;		    /* the engine understands them */
+	bool is_wanted;		    /* the engine has asked for them */
 	uint16_t of[CIB_MAX_NODES]; /* by nodeid - 1 */
 };
 
@@ -138,7 +138,7 @@ struct pacemaker {
 	struct vetoes vetoes;
 	struct node_names names;
 	bool is_kept_off[CIB_MAX_NODES]; /* by nodeid - 1, as the engine was told */
-	bool wants_smbd;		 /* the engine understands IPC_SMBD */
+	bool wants_smbd;		 /* the engine has asked for IPC_SMBD */
 	bool is_up;
 	bool is_losing; /* pacemaker_lost() was called, the connections are about to be closed */
 	guint connect_timer, backoff_ms;

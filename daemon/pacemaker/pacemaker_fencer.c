@@ -432,8 +432,7 @@ static struct request *request_new(struct pacemaker *p, const struct fencer_node
 	return r;
 }
 
-/* The only call that has a node fenced. The engine has decided by a CIB of a moment ago, or is of a release that does
- * not look: so the CIB is read once more. */
+/* The only call that has a node fenced. The engine has decided by a CIB of a moment ago, so the CIB is read once more. */
 static void node_fence(struct pacemaker *p, struct fencer_node *n)
 {
 	stonith_t *st = p->fencer.st;

@@ -78,7 +78,7 @@ static int request_answer(struct reclock *r, int type, struct cursor *c)
 	uint8_t is_poll;
 
 	if (type == IPC_WITNESS_READ)
-		return witness_answer(witness_read(r, !cursor_u8(c, &is_poll) && is_poll != 0));
+		return cursor_u8(c, &is_poll) ? -1 : witness_answer(witness_read(r, is_poll != 0));
 	if (type != IPC_WITNESS_WRITE)
 		return cursor_end(c) ? -1 : lock_answer(r, type);
 	if (cursor_u64(c, &number) || cursor_block(c, IPC_MAX, &table))

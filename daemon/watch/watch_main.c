@@ -144,15 +144,13 @@ static bool state_take(struct watch *w, struct cursor *c)
 	if (cursor_u32(c, &w->pnn) || cursor_u8(c, &is_active) || cursor_u8(c, &smbd) ||
 	    smbd > SMBD_STARTED || cursor_text(c, path, sizeof(path)) || cursor_u64(c, &cib) ||
 	    cursor_u64(c, &registry) || cursor_u64(c, &accounts) ||
-	    serving_mounts_read(&mounts, c) != 0)
+	    serving_mounts_read(&mounts, c) != 0 || cursor_u64(c, &w->secrets_version) ||
+	    cursor_u8(c, &is_stalled))
 		return false;
 	w->now_ms = monotonic_ms();
 	if (!w->is_active && is_active != 0)
 		task_request(&w->accounts, w->now_ms);
 	w->is_active = is_active != 0;
-	/* During an upgrade, the engine may still be of release 0.4, which sends no more */
-	if (cursor_u64(c, &w->secrets_version) || cursor_u8(c, &is_stalled))
-		is_stalled = !w->is_active;
 	if (is_stalled != 0)
 		w->stalled_ms = w->now_ms;
 	if (w->smbd != (enum smbd_state)smbd) {

@@ -91,7 +91,7 @@ static void pacemaker_started(struct helper *h)
 	uint8_t buf[IPC_MAX];
 	struct writer wanted = ipc_begin(buf, IPC_VETOES_WANTED);
 
-	p->takes_links = false;
+	p->has_addresses = false;
 	pacemaker_send(e, &wanted);
 	pacemaker_tell_nodes(e);
 	/* Now it knows which node this is, on which the interfaces of addresses may depend */
@@ -276,7 +276,6 @@ static int pacemaker_nic(struct cursor *c, struct cib_address *a)
 static int pacemaker_addresses(struct engine *e, struct cursor *c)
 {
 	struct cib_address *list;
-	uint8_t has_nics = 0;
 	uint32_t n;
 	int failed = 0;
 
@@ -289,14 +288,11 @@ static int pacemaker_addresses(struct engine *e, struct cursor *c)
 	}
 	for (uint32_t i = 0; i < n && !failed; i++)
 		failed = pacemaker_address(c, &list[i]);
-	if (!failed && c->left > 0)
-		failed = cursor_u8(c, &has_nics);
-	for (uint32_t i = 0; i < n && !failed; i++) {
-		list[i].how = NIC_UNKNOWN;
-		failed = has_nics != 0 && pacemaker_nic(c, &list[i]);
-	}
+	failed = failed || cursor_skip(c, 1);
+	for (uint32_t i = 0; i < n && !failed; i++)
+		failed = pacemaker_nic(c, &list[i]);
 	if (!failed) {
-		pacemaker_of(e)->takes_links = has_nics != 0;
+		pacemaker_of(e)->has_addresses = true;
 		addresses_from_cib(e, list, n);
 	}
 	free(list);
@@ -466,7 +462,7 @@ void helpers_links_changed(struct engine *e)
 	uint8_t buf[IPC_MAX];
 	struct writer w = ipc_begin(buf, IPC_LINKS_DOWN);
 
-	if (e->helpers == NULL || !pacemaker_of(e)->takes_links)
+	if (e->helpers == NULL || !pacemaker_of(e)->has_addresses)
 		return;
 	addresses_write_barred(e, &w);
 	pacemaker_send(e, &w);

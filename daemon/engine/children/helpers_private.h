@@ -61,7 +61,7 @@ struct pacemaker {
 	char attribute_state[64], attribute_leader[CORE_NAME_SIZE];
 	uint32_t attribute_generation;
 	bool has_attributes;
-	bool takes_links;		   /* this helper understands IPC_LINKS_DOWN */
+	bool has_addresses;		   /* this helper has sent IPC_ADDRESSES */
 	helpers_standby_done standby_done; /* NULL: nobody has asked yet */
 };
 

@@ -59,13 +59,14 @@ static void state_send(struct helper *h)
 int watch_smbd_packet(struct engine *e, struct cursor *c)
 {
 	struct watcher *watch = &e->helpers->watch;
-	uint8_t flag = 0;
+	uint8_t is_active_passive;
 	uint32_t nodeid;
 
 	if (cursor_u8(c, &watch->smbd) ||
-	    cursor_text(c, watch->config_path, sizeof(watch->config_path)))
+	    cursor_text(c, watch->config_path, sizeof(watch->config_path)) ||
+	    cursor_u8(c, &is_active_passive))
 		return 1;
-	e->is_active_passive = cursor_u8(c, &flag) == 0 && flag != 0;
+	e->is_active_passive = is_active_passive != 0;
 	memset(e->runs_smbd, 0, sizeof(e->runs_smbd));
 	while (c->left > 0 && cursor_u32(c, &nodeid) == 0)
 		if (nodeid > 0 && nodeid <= CORE_MAX_NODES)

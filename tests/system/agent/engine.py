@@ -54,7 +54,7 @@ class Helper:
         self.send(RESUME, struct.pack("<I", nodeid) + text(name) + struct.pack("<QI", boot_id, len(base)) + base)
 
     def request(self, nodeid, name, boot_id):
-        self.send(REQUEST, struct.pack("<I", nodeid) + text(name) + struct.pack("<Q", boot_id))
+        self.send(REQUEST, struct.pack("<I", nodeid) + text(name) + struct.pack("<QI", boot_id, 1))     # in the ring
 
     def attributes(self, state, generation, leader):
         self.send(ATTRIBUTES, text(state) + struct.pack("<I", generation) + text(leader))

@@ -124,6 +124,8 @@ static uint32_t witness(struct helper_process *h, uint64_t number, const char *t
 	if (table != NULL) {
 		writer_u64(&w, number);
 		writer_text(&w, table);
+	} else {
+		writer_u8(&w, false);
 	}
 	assert_int_equal(ipc_send(h->fd, &w), 0);
 	assert_int_equal(helper_process_next(h, &c, HELPER_BOUND_MS), IPC_WITNESS_RESULT);
