@@ -177,11 +177,11 @@ static bool are_others_ready(const struct keeper_options *o, const struct keeper
 
 /* The keeper may tell Pacemaker from now on when smbd ends: until now this start does. Whether smbd
  * still runs after that */
-static bool hand_over(const struct keeper_options *o, int keeper_pidfd, bool is_older)
+static bool hand_over(const struct keeper_options *o, int keeper_pidfd)
 {
 	struct keeper_file f;
 
-	return (is_older || pidfd_send_signal(keeper_pidfd, SIGUSR1, NULL, 0) == 0) &&
+	return pidfd_send_signal(keeper_pidfd, SIGUSR1, NULL, 0) == 0 &&
 	       keeper_file_read(o->run_dir, o->name, &f) == 0 && f.keeper != 0 &&
 	       f.state == KEEPER_STATE_RUNNING;
 }
@@ -274,8 +274,7 @@ static int wait_answer(const struct keeper_options *o, int keeper_pidfd, int err
 				return error != 0 ? say_errno(o, error)
 						  : say(o, KEEPER_PORT_BUSY, text);
 		}
-		if (a.is_alive && are_others_ready(o, &f, &seen) &&
-		    hand_over(o, keeper_pidfd, f.is_older))
+		if (a.is_alive && are_others_ready(o, &f, &seen) && hand_over(o, keeper_pidfd))
 			return say(o, KEEPER_RUNS, a.text);
 		if (process_wait(keeper_pidfd,
 				 keeper_earlier(deadline_ms, monotonic_ms() + AGAIN_MS))) {
@@ -552,8 +551,8 @@ int keeper_check(const struct keeper_options *o)
 
 	if (o->socket == NULL)
 		return say(o, KEEPER_USAGE, "an option is missing");
-	/* an older daemon does not tell its socket; two paths may lead to one */
-	if (supervisor_ask(o->run_dir, "status", CHECK_MS, &a) != 0 || a.socket[0] == '\0' ||
+	/* two paths may lead to one */
+	if (supervisor_ask(o->run_dir, "status", CHECK_MS, &a) != 0 ||
 	    strcmp(a.socket, o->socket) == 0 || stat(a.socket, &wanted) != 0 ||
 	    (stat(o->socket, &is) == 0 && is.st_dev == wanted.st_dev && is.st_ino == wanted.st_ino))
 		return say(o, KEEPER_SOCKET_FITS, "");

@@ -230,7 +230,7 @@ int keeper_engine_lacks_data(const char *run_dir, unsigned int timeout_ms, char 
 	struct cotdb *h = NULL;
 	int rc = supervisor_ask(run_dir, "status", timeout_ms, &a);
 
-	if (rc != 0 || a.socket[0] == '\0') /* release 0.1 names no socket, and has no floors */
+	if (rc != 0)
 		return rc;
 	rc = cotdb_connect(&h, a.socket, left_ms(deadline_ms));
 	if (rc == 0)

@@ -19,8 +19,9 @@ enum message { HELLO = 'H', LEAVING = 'L', IN_GRACE = 'G', PING = 'P' };
 
 enum {
 	JOIN_MS = 1000, /* between two attempts */
-	/* Keepers of 0.6 send no HELLO, so a new member that is silent for so long counts as SOUND. That renews the others'
-	 * patience for minutes, so a failing server on a busy node must have time to answer. Below grace.c's EXPIRY_MS. */
+	/* A new member that is silent for so long counts as SOUND. Keepers of 0.6 send no HELLO, and without this the others
+	 * would grant locks that their clients are about to reclaim. It renews the others' patience for minutes, so a
+	 * failing server on a busy node must have time to answer. Below grace.c's EXPIRY_MS. */
 	HELLO_MS = 5000,
 };
 

@@ -5,7 +5,7 @@
 
 #include <stddef.h>
 
-/* In run_dir while smbd runs. Its two lines are the members of struct smbd_build; before release 0.5, only the first. */
+/* In run_dir while smbd runs. Its two lines are the members of struct smbd_build. */
 #define SMBD_BUILD_FILE "samba-version"
 
 struct smbd_stamp {

@@ -5,7 +5,7 @@
 
 #include <sys/types.h>
 
-/* Of a message: u32 pid, u32 status as of wait(), u32 pid of smbd's main process. Older engines drop it. */
+/* Of a message: u32 pid, u32 status as of wait(), u32 pid of smbd's main process. */
 #define SMBD_CRASH_SRVID 0xC07DB00000000001ULL
 
 /* Whether a process of smbd that has ended with this status of wait() has crashed */

@@ -90,7 +90,6 @@ static void parse(char *text, struct keeper_file *f)
 		if (strcmp(interfaces, keeper_interfaces_names[i]) == 0)
 			f->interfaces = (enum keeper_interfaces)i;
 	}
-	f->is_older = interfaces == NULL;
 	f->port = (unsigned int)strtoul(port, NULL, 10);
 	copy(f->address, sizeof(f->address), address);
 	copy(f->lock_dir, sizeof(f->lock_dir), lock_dir);

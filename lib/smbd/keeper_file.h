@@ -41,7 +41,6 @@ struct keeper_file {
 	enum keeper_state state;
 	unsigned int port;
 	enum keeper_interfaces interfaces;
-	bool is_older; /* the keeper is too old to know SIGUSR1, which would kill it */
 	char address[64], lock_dir[PATH_MAX], words[256];
 };
 
@@ -51,7 +50,7 @@ int keeper_file_read(const char *run_dir, const char *name, struct keeper_file *
 int keeper_file_lock(const char *run_dir, const char *name);
 /* As run_file_restore(), for the descriptor of keeper_file_lock() */
 int keeper_file_restore(int *fd, const char *run_dir, const char *name);
-/* Writes all but f->keeper and f->is_older. 0 or -errno */
+/* Writes all but f->keeper. 0 or -errno */
 int keeper_file_write(int fd, const struct keeper_file *f);
 
 #endif
