@@ -44,7 +44,7 @@ struct options {
 	char *lines;			   /* of the last reload (options_reload.h); NULL: none */
 };
 
-/* Whether encrypt=true was given: no other transport and no older release is then a reason to send records in the clear.
+/* Whether encrypt=true was given: another transport is then no reason to send records in the clear.
  * The default encrypts wherever it can, and reports where it cannot. */
 static inline bool options_require_encryption(const struct options *o)
 {

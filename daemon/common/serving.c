@@ -96,25 +96,18 @@ void serving_tests_write(const struct serving_tests *t, struct writer *w)
 	}
 }
 
-/* Release 0.5 sends only the impact, and 0.4 not even that */
-static struct serving_effect effect_read(struct cursor *c)
+/* What this release does not know counts as the worst */
+static struct serving_effect effect_of(uint8_t impact, uint8_t stops, uint8_t course)
 {
-	static const enum serving_fault by_impact[] = { FAULT_STORAGE, FAULT_STORAGE_RECOVERING,
-							FAULT_SOME_SHARES, FAULT_OPTIONAL_SHARES };
-	uint8_t impact, stops, course;
-
-	if (cursor_u8(c, &impact) || impact > IMPACT_NONE)
+	if (impact > IMPACT_NONE || stops > STOPS_NOBODY || course > COURSE_FOLLOWS)
 		return serving_effects[FAULT_STORAGE];
-	if (cursor_u8(c, &stops) || cursor_u8(c, &course) || stops > STOPS_NOBODY ||
-	    course > COURSE_FOLLOWS)
-		return serving_effects[by_impact[impact]];
 	return (struct serving_effect){ (enum serving_stops)stops, (enum serving_course)course,
 					(enum serving_impact)impact };
 }
 
 static bool test_read(struct cursor *c, struct serving_test *t)
 {
-	uint8_t result, is_shared;
+	uint8_t result, is_shared, impact, stops, course;
 	struct cursor inner;
 	struct slice one;
 
@@ -123,11 +116,12 @@ static bool test_read(struct cursor *c, struct serving_test *t)
 	inner = cursor_of(one.p, one.len);
 	if (cursor_text(&inner, t->name, sizeof(t->name)) ||
 	    cursor_text(&inner, t->why, sizeof(t->why)) || cursor_u8(&inner, &result) ||
-	    cursor_u8(&inner, &is_shared))
+	    cursor_u8(&inner, &is_shared) || cursor_u8(&inner, &impact) ||
+	    cursor_u8(&inner, &stops) || cursor_u8(&inner, &course))
 		return false;
 	t->result = result <= SERVING_FAILS ? (enum serving_result)result : SERVING_UNKNOWN;
 	t->is_shared = is_shared != 0;
-	t->effect = effect_read(&inner);
+	t->effect = effect_of(impact, stops, course);
 	return true;
 }
 

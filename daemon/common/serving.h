@@ -67,7 +67,7 @@ enum serving_course {
 	COURSE_FOLLOWS,
 };
 
-/* The worst comes first. Release 0.4 sends none, which counts as the first. */
+/* The worst comes first */
 enum serving_impact {
 	IMPACT_ALL,
 	IMPACT_TRANSIENT,

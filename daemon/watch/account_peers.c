@@ -19,11 +19,9 @@ static void peer_ask(struct cotdb *h, uint32_t pnn, struct account_peers *peers)
 	if (cotdb_control(h, &question, &reply) != 0) {
 		peers->has_silent = true;
 	} else if (reply.status != 0 || status_parse(reply.data, reply.len_bytes, &facts) != 0) {
-		peers->has_unknown = peers->has_older = true; /* releases before 0.4 refuse */
+		peers->has_unknown = true;
 	} else if (strcmp(field_text(facts, "smbd", ""), "none") != 0) {
 		peers->has_unknown |= field(facts, "agreement") == NULL;
-		peers->has_older |=
-		    field(facts, "smbd") != NULL && field(facts, "directories") == NULL;
 		if (field(facts, "users") != NULL)
 			json_object_array_add(peers->facts, json_object_get(facts));
 	}

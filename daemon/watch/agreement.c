@@ -55,8 +55,6 @@ static enum relation relation_of(const struct agreement_account *a,
 		return own->counts || other->counts ? RELATION_CONTRADICTS : RELATION_NONE;
 	if (own->id.uid != other->id.uid)
 		return RELATION_CONTRADICTS;
-	if (other->id.gid == GID_UNKNOWN)
-		return RELATION_NONE;
 	return origins_are_directory(own->origin, other->origin) ? RELATION_LAGS
 								 : RELATION_CONTRADICTS;
 }
@@ -169,7 +167,7 @@ struct agreement_verdict agreement_decide(const struct agreement *in)
 		v.result = SERVING_FAILS;
 	else
 		v.result = v.standing.is_new && in->has_silent ? SERVING_UNKNOWN : SERVING_WORKS;
-	v.is_open = v.standing.is_wrong || found.has_awaited ||
-		    (v.standing.is_new && in->is_serving && !in->has_older);
+	v.is_open =
+	    v.standing.is_wrong || found.has_awaited || (v.standing.is_new && in->is_serving);
 	return v;
 }

@@ -11,8 +11,6 @@
 #include "daemon/common/serving.h"
 #include "lib/samba/account_table.h"
 
-#define GID_UNKNOWN UINT32_MAX /* releases before 0.6 report only a user's uid */
-
 enum id_state {
 	ID_NONE, /* the node lacks the account, or remembers nothing about it */
 	ID_KNOWN,
@@ -71,8 +69,7 @@ struct agreement {
 	struct agreement_peer *peers;
 	size_t n_accounts, n_peers;
 	bool has_silent;  /* an active node has not answered */
-	bool has_unknown; /* one does not take part, or not yet */
-	bool has_older;	  /* ... because of its release */
+	bool has_unknown; /* one has not published its accounts yet */
 };
 
 enum settlement {

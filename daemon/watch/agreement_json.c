@@ -109,7 +109,7 @@ static struct account_entry entry_read(const struct agreement_account *a, json *
 	return (struct account_entry){
 		.id = { .state = account != NULL ? ID_KNOWN : ID_NONE,
 			.uid = (uint32_t)field_number(account, "uid", 0),
-			.gid = (uint32_t)field_number(account, "gid", GID_UNKNOWN) },
+			.gid = (uint32_t)field_number(account, "gid", UINT32_MAX) },
 		.origin = account_origin_of(account),
 		.counts = !a->is_group || account_group_is_in(scope, a->name, account),
 	};
@@ -186,8 +186,7 @@ static struct agreement input_read(const struct watch *w, json *table, json *sco
 				.knows_scope = w->directories_json != NULL,
 				.n_peers = json_object_array_length(peers->facts),
 				.has_silent = peers->has_silent,
-				.has_unknown = peers->has_unknown,
-				.has_older = peers->has_older };
+				.has_unknown = peers->has_unknown };
 
 	in.peers = must_alloc(in.n_peers, sizeof(*in.peers));
 	in.accounts = must_alloc((size_t)json_object_object_length(field(table, "users")) +

@@ -84,7 +84,7 @@ void cache_lag_judge(const struct watch *w, json *table, json *scope,
 		json_object_put(theirs);
 	}
 	/* A node that has not answered, or whose cotdb-watch has just started, may still differ */
-	if (peers->has_silent || (peers->has_unknown && !peers->has_older)) {
+	if (peers->has_silent || peers->has_unknown) {
 		FOR_EACH_MEMBER (account, c.before)
 			FOR_EACH_MEMBER (answer, lh_entry_v(account))
 				clock_run(&c, member_name(account), member_name(answer));

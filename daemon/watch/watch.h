@@ -255,8 +255,7 @@ bool accounts_scope_read(const struct watch *w, json *scope);
 struct account_peers {
 	json *facts;	  /* a list, of those that have published their users */
 	bool has_silent;  /* one has not answered */
-	bool has_unknown; /* one does not take part, or not yet */
-	bool has_older;	  /* ... because of its release */
+	bool has_unknown; /* one has not published its accounts yet */
 };
 /* In a job. The caller puts peers->facts. */
 void account_peers_ask(const struct watch *w, struct account_peers *peers);

@@ -80,7 +80,8 @@ static bool lacks_member(json *table, json *group, json *other_table, const char
 
 /* With Active Directory, sssd lists as members of a primary group, such as Domain Users, the users that happen to be in
  * this node's cache (its sdap_dn_by_primary_gid()). They look like other members. So in a group from a directory service,
- * only the table's users count, whom all nodes look up. The others are still published, since release 0.6 compares them. */
+ * only the table's users count, whom all nodes look up. The others are still published, for a node that has
+ * the group in /etc/group. */
 static void members_compare(const struct comparison *c, struct account_difference d)
 {
 	const bool counts_all = !is_from_directory(&d);

@@ -265,8 +265,8 @@ json *account_table_read(const struct account_source *source, json *scope)
 
 /* ---- the facts ---- */
 
-/* "GID", or "GID:HOME:NAME" unless these follow from the key. It begins with a "+" unless the user is from /etc/passwd;
- * release 0.6 reads that as the number's sign. The caller's to free(). */
+/* "GID", or "GID:HOME:NAME" unless these follow from the key. It begins with a "+" unless the user is from /etc/passwd.
+ * The caller's to free(). */
 static char *user_pack(const char *key, json *user)
 {
 	const char *home = field_text(user, "home", ""), *name = field_text(user, "name", "");

@@ -11,8 +11,8 @@
  * (lvs_support).
  *
  * A report is u32 n, n x block (address, text interface): what the node has. If it has no link for some addresses, a
- * second such list follows with these, which release 0.2 neither sends nor reads. If it has tests of what it serves, the
- * second list is there in any case, and then come u8 has_given_up and the tests, which older releases do not read.
+ * second such list follows with these. If it has tests of what it serves, the
+ * second list is there in any case, and then come u8 has_given_up and the tests.
  */
 #include "address_book.h"
 

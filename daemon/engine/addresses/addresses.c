@@ -12,8 +12,7 @@
  * same.
  *
  * Each node sends the others all that it has (COTDB_CONTROL_ADDRESSES, which has no answer; address_book.c has its
- * data) when that changes, and after each change of the members: then some may have forgotten it. A daemon of release
- * 0.1 drops it, and sends none: so its addresses are unknown.
+ * data) when that changes, and after each change of the members: then some may have forgotten it.
  */
 #include "addresses.h"
 

@@ -60,7 +60,7 @@ void addresses_release(struct engine *e, uint64_t client, const struct ctdb_addr
 /* An smbd process has reported a connection to this address. If the address left before the process could be
  * notified, it is notified now. */
 void addresses_connected(struct engine *e, uint64_t client, const struct ctdb_address *ip);
-/* Whether that node has reported its addresses; release 0.1 never does */
+/* Whether that node has reported its addresses */
 bool addresses_has_report(const struct engine *e, uint32_t pnn);
 /* The data of IPC_LINKS_DOWN */
 void addresses_write_barred(const struct engine *e, struct writer *w);

@@ -17,7 +17,7 @@
  * With keep_connections, a node names a next hop for an address. Its open connections then stay open through ARRIVED and
  * LEFT. It sends OLD for each one that it does not keep, before LEFT or at any time after.
  *
- * A list of next hops replaces that node's previous one. It is a message of its own, which releases up to 0.5 drop:
+ * A list of next hops replaces that node's previous one. It is a message of its own:
  *   to the end: the service address and the next hop, as struct ctdb_address
  * Any other message is a list of changes, in their order:
  *   u8 enum conn_change, u8 4 or 6, our address (4 or 16 bytes); but for ARRIVED, TICKLED and LEFT also

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * connections.c: between the engine and conn_share.c, which has no clock and no I/O. What changes within some
- * milliseconds goes to the other nodes as one control that has no answer (COTDB_CONTROL_CONNECTIONS); a daemon of an
- * earlier release does not know it, and drops it.
+ * milliseconds goes to the other nodes as one control that has no answer (COTDB_CONTROL_CONNECTIONS).
  */
 #include "connections.h"
 

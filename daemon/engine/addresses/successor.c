@@ -27,7 +27,7 @@ static bool has_any_link(const struct address_book *b, uint32_t pnn)
 	return b->n == 0;
 }
 
-/* Releases before 0.4 send no tests, so only a failed test counts */
+/* A node may have sent no tests yet, so only a failed test counts */
 static bool is_useless(const struct address_book *b, uint32_t pnn)
 {
 	const struct book_node *n = pnn == b->self ? &b->own : book_node_find(b, pnn);

@@ -86,7 +86,7 @@ void clients_call_reply(struct engine *e, uint64_t client, uint32_t reqid, struc
 
 void clients_message(struct engine *e, uint64_t client, uint64_t srvid, struct slice data)
 {
-	/* any client may send this one, also through an older daemon */
+	/* any client may send this one, also from another node */
 	if (srvid == CTDB_SRVID_RELEASE_IP && !addresses_may_release(e, client, data))
 		return;
 	if (client == CLIENT_ID_RESTORE)

@@ -85,14 +85,11 @@ void clients_service_message(struct clients *s, uint64_t srvid, struct slice dat
 		deletions_hurry(s);
 		return;
 	}
-	if (srvid == CTDB_SRVID_TAKEOVER_RUN || srvid == CTDB_SRVID_MEM_DUMP) {
-		if (ctdb_srvid_request_decode(&c, &ask) != 0 || c.left > 0)
-			return;
-		if (srvid == CTDB_SRVID_MEM_DUMP)
+	if (srvid == CTDB_SRVID_TAKEOVER_RUN) /* the client's own node answers */
+		return;
+	if (srvid == CTDB_SRVID_MEM_DUMP) {
+		if (ctdb_srvid_request_decode(&c, &ask) == 0 && c.left == 0)
 			service_memory(s, ask.pnn, ask.srvid);
-		/* Nodes of release 0.4 and earlier expect the leader's answer */
-		else if (s->leader == s->engine->pnn)
-			service_number(s, s->engine->pnn, ask.pnn, ask.srvid);
 		return;
 	}
 	if (ctdb_disable_request_decode(&c, &disable) == 0 && c.left == 0)

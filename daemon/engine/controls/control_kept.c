@@ -8,7 +8,6 @@
  *                            "state": "served" | "held" | "quiet" }, ... (KEPT_CHANGE_MAX at most) ],
  *    "idle_ms": KEPT_IDLE_MS, "booted_us": 1700000000000000 (since 1970),
  *    "failed_ms_ago": 5000, "failed_why": "..." (the last failure to keep a connection, if any) }
- * Release 0.6 has only the first two.
  *
  * KEPT_CHANGE takes u32 enum kept_change, and to the end u32 pids. One without a kept connection is ignored.
  */
@@ -30,9 +29,9 @@ int32_t control_next_hops(struct control_request *r, struct control_answer *a)
 
 static json *kept_json(const struct client *cl, const struct conn *x)
 {
-	static const char *const states[] = {
-		[CONN_KEPT] = "served", [CONN_HELD] = "held", [CONN_QUIET] = "quiet"
-	};
+	static const char *const states[] = { [CONN_KEPT] = "served",
+					      [CONN_HELD] = "held",
+					      [CONN_QUIET] = "quiet" };
 	json *to = json_object_new_object();
 	char text[CTDB_ADDRESS_TEXT_SIZE];
 	struct ctdb_connection c;

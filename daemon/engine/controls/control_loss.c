@@ -35,9 +35,6 @@ int32_t control_begin(struct control_request *r, struct control_answer *a)
  * failure that a retry cannot fix is an error. */
 static int32_t loss_answer(struct control_answer *a, int rc)
 {
-	if (rc == -EOPNOTSUPP)
-		return control_refuse(
-		    a, "an active node runs an older release: upgrade or stop it first");
 	if (rc == -EINVAL)
 		return control_refuse(a, "a start can be forced only for all databases");
 	return 0;

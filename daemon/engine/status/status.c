@@ -56,7 +56,7 @@
  *                 "is_standby": false, "is_kept_off": false (the CIB never lets cotdb run there),
  *                 "silent_ms": 0 (active: for which it has acknowledged nothing; absent: since it last did; 0: it
  *                 does, or never has), "corosync_links_down": [ 1, ... ] (only if it has several),
- *                 "tells_addresses": true (it has said which addresses it has; release 0.1 does not) }, ... ],
+ *                 "tells_addresses": true (it has said which addresses it has) }, ... ],
  *    "addresses": [ { "address": "192.0.2.10", "resource": "p_ip1" (null: only service_addresses names it),
  *                     "node": { "pnn": 0, "name": "node1" } (that has it; null: no node reports it),
  *                     "interface": "eth0" (there; null), "also_on": null (or another node that has it, which

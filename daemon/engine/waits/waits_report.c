@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * waits_report.c: a node reports to others which process keeps them waiting, with a control that has
- * no answer (COTDB_CONTROL_HELD). A daemon of an earlier release does not know it, and drops it.
+ * no answer (COTDB_CONTROL_HELD).
  *
  *   u32 db, u32 pnn and u32 pid of the process that has the record locked, u8 its state, u8 hops,
  *   text program, block key
@@ -11,7 +11,7 @@
  * wait for each other.
  *
  * With db 0 it is about a process, whose pnn and pid are the key. If that is a process of the receiver, it is a question,
- * and the answer is what waits_samba_holder() says. An earlier release does not answer.
+ * and the answer is what waits_samba_holder() says.
  */
 #include "waits.h"
 

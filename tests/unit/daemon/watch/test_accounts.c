@@ -456,7 +456,7 @@ static void test_a_primary_group_from_a_directory_counts_only_against_a_new_node
 	EXPECT("012", "1");
 }
 
-/* Release 0.6 wrote this file, and has to read it again */
+/* Releases since 0.6 have stored this file */
 static void test_the_file_keeps_its_format(void **state)
 {
 	json *wanted = json_tokener_parse(
@@ -482,7 +482,7 @@ static void test_the_file_keeps_its_format(void **state)
 static const char *overdue_at(uint64_t minutes, bool is_peer_silent)
 {
 	static char text[64];
-	struct account_peers peers = { json_object_new_array(), is_peer_silent, false, false };
+	struct account_peers peers = { json_object_new_array(), is_peer_silent, false };
 	json *facts = facts_of(&nodes[0]), *table = account_table_unpack(facts);
 
 	if (!is_peer_silent)

@@ -54,7 +54,7 @@ static bool flag_take(struct words *w, const char *flag)
 
 static struct account_id id_of(const char *text, bool is_group)
 {
-	struct account_id id = { ID_KNOWN, 0, GID_UNKNOWN };
+	struct account_id id = { .state = ID_KNOWN };
 	char *end;
 
 	if (text == NULL || strcmp(text, "missing") == 0)
@@ -148,8 +148,6 @@ static void line_read(struct story *s, char *line)
 		s->in.has_silent = true;
 	else if (flag_take(&w, "starting"))
 		s->in.has_unknown = true;
-	else if (flag_take(&w, "older"))
-		s->in.has_unknown = s->in.has_older = true;
 	for (size_t i = 0; i < WORDS; i++)
 		if (w.word[i] != NULL)
 			fail_msg("unknown word '%s'", w.word[i]);

@@ -168,7 +168,7 @@ static void accounts_add(struct watch *w)
 	json_object_object_add(
 	    w->accounts_json, "agreement",
 	    agreement_judge(w, table, scope,
-			    &(struct account_peers){ add_list(table, "peers"), true, true, true }));
+			    &(struct account_peers){ add_list(table, "peers"), true, true }));
 	add_bool(field(w->accounts_json, "agreement.settled_groups"), "group staff", true);
 	json_object_object_del(scope, "users");
 	add_bool(field(scope, "forced"), "root", true);

@@ -281,7 +281,7 @@ static void test_report_cut(void **state)
 		assert_int_equal(book_take_report(&book[1], 0, slice_of(p, len)), -EBADMSG);
 	assert_string_equal(
 	    book_claim_find(&book[1], CLAIM_NO_LINK, 0, &book[1].list[0].ip)->interface, "?[2J?");
-	/* the first list alone is a report of release 0.2 */
+	/* the first list alone is a report, too */
 	assert_int_equal(book_take_report(&book[1], 0, slice_of(p, 4)), 0);
 	assert_null(book_claim_find(&book[1], CLAIM_NO_LINK, 0, &book[1].list[0].ip));
 }

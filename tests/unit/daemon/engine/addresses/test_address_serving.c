@@ -279,30 +279,6 @@ static void test_idle_address(void **state)
 	EXPECT(LONG, "00");
 }
 
-static void test_effect_of_an_older_release(void **state)
-{
-	static const enum serving_cure cures[] = { CURE_AT_ONCE, CURE_SOON, CURE_LATE, CURE_NEVER };
-	struct serving_tests tests = { NULL, 0 };
-
-	(void)state;
-	for (enum serving_impact impact = IMPACT_ALL; impact <= IMPACT_NONE; impact++) {
-		uint8_t one[32], all[64];
-		struct writer inner = writer_of(one, sizeof(one)), w = writer_of(all, sizeof(all));
-		struct cursor c;
-
-		writer_text(&inner, "/a");
-		writer_text(&inner, "hangs");
-		writer_bytes(&inner, (uint8_t[]){ SERVING_FAILS, 1, (uint8_t)impact }, 3);
-		writer_u32(&w, 1);
-		writer_block(&w, one, inner.len);
-		c = cursor_of(all, w.len);
-		assert_int_equal(serving_tests_read(&tests, &c), 1);
-		assert_int_equal(tests.list->effect.impact, impact);
-		assert_int_equal(serving_cure(tests.list->effect), cures[impact]);
-	}
-	free(tests.list);
-}
-
 /* The only host lacks a share, and has given up the address for that */
 static void test_lesser_evil(void **state)
 {
@@ -449,7 +425,6 @@ int main(void)
 		cmocka_unit_test(test_lesser_faults_wait),
 		cmocka_unit_test(test_second_move),
 		cmocka_unit_test(test_idle_address),
-		cmocka_unit_test(test_effect_of_an_older_release),
 		cmocka_unit_test(test_lesser_evil),
 		cmocka_unit_test(test_full_host_keeps_the_clients),
 		cmocka_unit_test(test_stall_for_all),

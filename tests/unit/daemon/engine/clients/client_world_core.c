@@ -368,7 +368,7 @@ void core_floors_status(const struct core *c, struct core_floors_status *s)
 int core_accept_loss(struct core *c, uint32_t db_id)
 {
 	(void)c;
-	return db_id == CORE_ALL_DBS ? -EOPNOTSUPP : -EAGAIN;
+	return db_id == CORE_ALL_DBS ? -EINVAL : -EAGAIN;
 }
 
 int core_forget_loss(struct core *c, uint32_t db_id)

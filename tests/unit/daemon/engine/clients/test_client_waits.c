@@ -23,7 +23,7 @@ static void expect_fix(struct engine *e, char state, bool has_fix)
 	json_object_put(list);
 }
 
-/* An older release does not say whether the holder waits itself */
+/* Its node has not said whether the holder waits itself */
 static void test_no_fix_for_an_unknown_holder(void **state)
 {
 	char directory[] = "/tmp/cotdb-waits-XXXXXX", path[64];

@@ -390,7 +390,7 @@ static void test_begin(void **state)
 	peer_close(p);
 }
 
-/* The mock has an older member for all databases, and a view change for a single one */
+/* The mock refuses the request for all databases, and has a view change for a single one */
 static void test_accept_loss(void **state)
 {
 	struct peer *p = peer_open();
