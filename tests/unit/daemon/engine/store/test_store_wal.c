@@ -340,11 +340,10 @@ static void commits_that_cannot_be_recovered_are_damage(void **state)
 	}
 }
 
-static bool stays_when_deleted(struct world *w, const char *name, bool all_agree)
+static bool stays_when_deleted(struct world *w, const char *name)
 {
 	uint8_t buf[512];
-	struct core_change change = { 9, 7, records_of(buf, sizeof(buf), 2, "", 2), false,
-				      all_agree };
+	struct core_change change = { 9, 7, records_of(buf, sizeof(buf), 2, "", 2), false, false };
 
 	store_db_close(&w->engine, P);
 	assert_int_equal(store_db_open(&w->engine, P, name, DB_PERSISTENT), 0);
@@ -354,11 +353,10 @@ static bool stays_when_deleted(struct world *w, const char *name, bool all_agree
 	return tdb_exists(store_db_by_id(w->engine.store, P)->tdb, records_data(KEY)) != 0;
 }
 
-static void a_closed_handle_leaves_the_file_if_all_agree(void **state)
+static void a_closed_handle_leaves_the_file(void **state)
 {
-	assert_true(stays_when_deleted(*state, "passdb.tdb", true));
-	assert_true(stays_when_deleted(*state, "locking_persistent.tdb", false));
-	assert_false(stays_when_deleted(*state, "locking_persistent.tdb", true));
+	assert_true(stays_when_deleted(*state, "passdb.tdb"));
+	assert_false(stays_when_deleted(*state, "locking_persistent.tdb"));
 }
 
 /* The entries that the next lap overwrites would be the only way from the checkpoint to the file */
@@ -445,7 +443,7 @@ static int tests_run(void)
 		WORLD(no_commit_goes_into_a_deleted_log),
 		WORLD(no_commit_goes_into_a_replaced_or_deleted_file),
 		WORLD(commits_that_cannot_be_recovered_are_damage),
-		WORLD(a_closed_handle_leaves_the_file_if_all_agree),
+		WORLD(a_closed_handle_leaves_the_file),
 		WORLD(a_full_log_is_reused_only_if_the_checkpoint_has_caught_up),
 		WORLD(a_log_that_its_file_has_overtaken_is_not_exported),
 		WORLD(a_log_without_file_and_checkpoint_goes),
