@@ -317,7 +317,7 @@ static void pass_found(void *arg, uint32_t db_id, struct slice found, const stru
 		       struct slice body)
 {
 	struct deletions *d = arg;
-	uint8_t bytes[SAMBA_FILE_ID_BYTES];
+	uint8_t bytes[SAMBA_FILE_ID_BYTES] = {};
 	const struct slice key = slice_of(bytes, sizeof(bytes));
 	enum verdict verdict = found.len == key.len ? record_judge(d, h, body) : VERDICT_STAYS;
 
