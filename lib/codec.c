@@ -6,6 +6,7 @@
  * gap. Offsets in the comments are from the start of the packet.
  */
 #include <errno.h>
+#include <stdckdint.h>
 #include "codec.h"
 
 /* Fixed parts, header included; what Samba's daemon pads the shortest ones to */
@@ -127,47 +128,51 @@ int req_tunnel_decode(struct cursor *c, struct req_tunnel *m)
 		   : 0;
 }
 
-/* Size of a packet: its bytes, not below the least, padded. Cannot wrap for slices that exist. */
-static size_t padded(size_t len, size_t least)
+/* Size of a packet: its three parts, not below the least, padded. The lengths may be a library user's, such as the -1 of
+ * a failed read(). */
+static size_t padded(size_t fixed, size_t first, size_t second, size_t least)
 {
-	if (len < least)
-		len = least;
-	return (len + CTDB_PADDING - 1) & ~(size_t)(CTDB_PADDING - 1);
+	size_t len;
+
+	if (ckd_add(&len, fixed + CTDB_PADDING - 1, first) || ckd_add(&len, len, second))
+		return SIZE_MAX;
+	len &= ~(size_t)(CTDB_PADDING - 1);
+	return len < least ? least : len;
 }
 
 size_t req_call_size(const struct req_call *m)
 {
-	return padded(REQ_CALL_FIXED + m->key.len + m->data.len, 0);
+	return padded(REQ_CALL_FIXED, m->key.len, m->data.len, 0);
 }
 
 size_t reply_call_size(const struct reply_call *m)
 {
-	return padded(REPLY_CALL_FIXED + m->data.len, REPLY_LEAST);
+	return padded(REPLY_CALL_FIXED, m->data.len, 0, REPLY_LEAST);
 }
 
 size_t reply_error_size(const struct reply_error *m)
 {
-	return padded(REPLY_ERROR_FIXED + m->text.len, REPLY_LEAST);
+	return padded(REPLY_ERROR_FIXED, m->text.len, 0, REPLY_LEAST);
 }
 
 size_t req_message_size(const struct req_message *m)
 {
-	return padded(REQ_MESSAGE_FIXED + m->data.len, REPLY_LEAST);
+	return padded(REQ_MESSAGE_FIXED, m->data.len, 0, REPLY_LEAST);
 }
 
 size_t req_control_size(const struct req_control *m)
 {
-	return padded(REQ_CONTROL_FIXED + m->data.len, 0);
+	return padded(REQ_CONTROL_FIXED, m->data.len, 0, 0);
 }
 
 size_t reply_control_size(const struct reply_control *m)
 {
-	return padded(REPLY_CONTROL_FIXED + m->data.len + m->text.len, REPLY_LEAST);
+	return padded(REPLY_CONTROL_FIXED, m->data.len, m->text.len, REPLY_LEAST);
 }
 
 size_t req_tunnel_size(const struct req_tunnel *m)
 {
-	return padded(REQ_TUNNEL_FIXED + m->data.len, REQ_TUNNEL_LEAST);
+	return padded(REQ_TUNNEL_FIXED, m->data.len, 0, REQ_TUNNEL_LEAST);
 }
 
 /* Writes the header of a packet of that size; false (and the writer is failed) if it cannot fit.

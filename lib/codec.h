@@ -97,7 +97,7 @@ void reply_control_encode(struct writer *w, const struct packet_header *h,
 			  const struct reply_control *m);
 void req_tunnel_encode(struct writer *w, const struct packet_header *h, const struct req_tunnel *m);
 
-/* Bytes that the encoder writes */
+/* Bytes that the encoder writes; SIZE_MAX if they are more than that */
 size_t req_call_size(const struct req_call *m);
 size_t reply_call_size(const struct reply_call *m);
 size_t reply_error_size(const struct reply_error *m);

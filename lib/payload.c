@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* payload.c: the structures of payload.def, and those with a tail; see payload.h */
 #include <errno.h>
+#include <stdckdint.h>
 #include "payload.h"
 
 static int cursor_i32(struct cursor *c, int32_t *v)
@@ -198,7 +199,11 @@ void ctdb_tunable_encode(struct writer *w, const struct ctdb_tunable *t)
 
 size_t ctdb_rec_data_size(const struct ctdb_rec_data *r)
 {
-	return REC_DATA_FIXED + r->key.len + r->data.len;
+	size_t len;
+
+	return ckd_add(&len, r->key.len, r->data.len) || ckd_add(&len, len, REC_DATA_FIXED)
+		   ? SIZE_MAX
+		   : len;
 }
 
 int ctdb_rec_data_decode(struct cursor *c, struct ctdb_rec_data *r)

@@ -339,6 +339,26 @@ static void replies_and_tunnels(void **state)
 	assert_int_equal(packet_header_decode(slice_of(buf, w.len), &got, &c), -EBADMSG);
 }
 
+static void sizes_do_not_wrap(void **state)
+{
+	uint8_t buf[256];
+
+	(void)state;
+	for (size_t less = 0; less < 100; less++) {
+		const struct slice huge = slice_of(buf, SIZE_MAX - less),
+				   small = slice_of(buf, 100);
+		struct writer w = writer_of(buf, sizeof(buf));
+
+		assert_true(req_message_size(&(struct req_message){ .data = huge }) >= huge.len);
+		assert_true(ctdb_rec_data_size(&(struct ctdb_rec_data){ 0, small, huge }) >=
+			    huge.len);
+		req_call_encode(&w, &(struct packet_header){ 0 },
+				&(struct req_call){ .key = small, .data = huge });
+		assert_true(w.failed);
+		assert_int_equal(w.len, 0);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -348,6 +368,7 @@ int main(void)
 		cmocka_unit_test(damaged_packets_are_harmless),
 		cmocka_unit_test(framing),
 		cmocka_unit_test(replies_and_tunnels),
+		cmocka_unit_test(sizes_do_not_wrap),
 	};
 
 	return cmocka_run_group_tests(tests, vectors_load, vectors_free);
