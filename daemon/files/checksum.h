@@ -28,10 +28,10 @@ bool checksum_header(const struct core_content *version, uint64_t sum,
 /* Whether the file has a checksum for its current version, which is *sum then */
 bool checksum_is_stored(struct tdb_context *tdb, uint64_t *sum);
 /* The stored checksum; without one, all records are read. 0 or -EIO */
-int checksum_get(struct tdb_context *tdb, uint64_t *sum);
+[[nodiscard]] int checksum_get(struct tdb_context *tdb, uint64_t *sum);
 /* Reads all records, and sets *sum to their checksum. 0; -EBADMSG: another one is stored; -EIO */
-int checksum_verify(struct tdb_context *tdb, uint64_t *sum);
+[[nodiscard]] int checksum_verify(struct tdb_context *tdb, uint64_t *sum);
 /* Stores the checksum for the file's current version, so it comes last in a transaction. 0 or -errno */
-int checksum_store(struct tdb_context *tdb, uint64_t sum);
+[[nodiscard]] int checksum_store(struct tdb_context *tdb, uint64_t sum);
 
 #endif

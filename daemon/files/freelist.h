@@ -7,7 +7,7 @@
 
 /* Calls store() for each record of the rec_buffer, in a transaction that has begun. Records that will grow may be
  * deleted first. 0, -errno, or store()'s error */
-int freelist_store(struct records_edit *edit, struct slice records,
-		   int (*store)(void *edit, const struct ctdb_rec_data *r));
+[[nodiscard]] int freelist_store(struct records_edit *edit, struct slice records,
+				 int (*store)(void *edit, const struct ctdb_rec_data *r));
 
 #endif

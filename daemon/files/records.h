@@ -30,16 +30,16 @@ static inline struct slice records_sequence_key(void)
 struct core_content records_name_of(struct slice value);
 struct core_content records_name(struct tdb_context *tdb);
 /* The same outside a transaction, where a failed lock would otherwise look like a missing record. 0 or -EIO */
-int records_name_read(struct tdb_context *tdb, struct core_content *name);
+[[nodiscard]] int records_name_read(struct tdb_context *tdb, struct core_content *name);
 void records_name_set(uint8_t value[SEQUENCE_BYTES], uint32_t generation, uint32_t tag);
 
 /* Calls f for each record of a rec_buffer, until it fails. 0, -EBADMSG, or f's result */
-int records_each(struct slice records, int (*f)(void *arg, const struct ctdb_rec_data *r),
-		 void *arg);
+[[nodiscard]] int records_each(struct slice records,
+			       int (*f)(void *arg, const struct ctdb_rec_data *r), void *arg);
 
 /* Looks for conflicts, while nobody writes the file. *changed_n: how many of the records it has already. 0; -EEXIST: one
  * in the file is as new, with other data; -EBADMSG */
-int records_check(struct tdb_context *tdb, struct slice records, uint64_t *changed_n);
+[[nodiscard]] int records_check(struct tdb_context *tdb, struct slice records, uint64_t *changed_n);
 
 /* A file that is being changed, and the checksum of its records so far (checksum.h) */
 struct records_edit {
@@ -48,14 +48,14 @@ struct records_edit {
 };
 
 /* These four are for a transaction that has begun. 0 or -errno */
-int records_delete(struct records_edit *edit, struct slice key);
-int records_store(struct tdb_context *tdb, struct slice key, struct slice value);
-int records_rename(struct tdb_context *tdb, uint32_t generation, uint32_t tag);
-int records_change(struct tdb_context *tdb, const struct core_change *change);
+[[nodiscard]] int records_delete(struct records_edit *edit, struct slice key);
+[[nodiscard]] int records_store(struct tdb_context *tdb, struct slice key, struct slice value);
+[[nodiscard]] int records_rename(struct tdb_context *tdb, uint32_t generation, uint32_t tag);
+[[nodiscard]] int records_change(struct tdb_context *tdb, const struct core_change *change);
 /* Commits the transaction, or cancels it if rc is not 0. 0, rc, or another -errno */
-int records_end(struct tdb_context *tdb, int rc);
+[[nodiscard]] int records_end(struct tdb_context *tdb, int rc);
 
 /* Makes that one change in a transaction of its own */
-int records_commit(struct tdb_context *tdb, const struct core_change *change);
+[[nodiscard]] int records_commit(struct tdb_context *tdb, const struct core_change *change);
 
 #endif

@@ -19,6 +19,6 @@ bool repair_is_area_torn(const char *path);
 struct tdb_context *repair_open(const char *path);
 /* Before the next transaction: zeroes the traces of one that was rolled back (store_judge.c says why). 0, -EBADMSG: the
  * file is damaged, or -errno */
-int mend_file(struct tdb_context *tdb, size_t from);
+[[nodiscard]] int mend_file(struct tdb_context *tdb, size_t from);
 
 #endif

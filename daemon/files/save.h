@@ -19,21 +19,22 @@ void path_with_suffix(const char *path, const char *ending, char beside[SAVE_PAT
 
 /* Durably renames `from` to a saved file of PATH, for the reason `why`. It never replaces an earlier saved file.
  * from: PATH, or a synced copy in the same directory. 0 or -errno */
-int save_by_rename(const char *from, const char *path, const char *why,
-		   char saved_path[SAVE_PATH_SIZE]);
+[[nodiscard]] int save_by_rename(const char *from, const char *path, const char *why,
+				 char saved_path[SAVE_PATH_SIZE]);
 /* Saves PATH for that reason, and replaces it by `from`, a complete and synced file in the same directory. Whenever
  * the node stops, PATH is one of the two. 0 or -errno */
-int save_and_replace(const char *from, const char *path, const char *why,
-		     char saved_path[SAVE_PATH_SIZE]);
+[[nodiscard]] int save_and_replace(const char *from, const char *path, const char *why,
+				   char saved_path[SAVE_PATH_SIZE]);
 /* The same with the owner and mode of PATH. why: NULL if PATH need not be saved. If PATH is a link, it is replaced
  * itself. */
-int file_take_place(const char *from, const char *path, const char *why,
-		    char saved_path[SAVE_PATH_SIZE]);
+[[nodiscard]] int file_take_place(const char *from, const char *path, const char *why,
+				  char saved_path[SAVE_PATH_SIZE]);
 /* Saves a copy of the open file, which nobody may write meanwhile. 0: the copy is complete and on disk; -errno:
  * there is none */
-int save_copy(int fd, const char *path, const char *why, char saved_path[SAVE_PATH_SIZE]);
+[[nodiscard]] int save_copy(int fd, const char *path, const char *why,
+			    char saved_path[SAVE_PATH_SIZE]);
 /* The same, but the copy is named `path`. saved_path: NULL if there is no such file; otherwise that file is saved as
  * replaced. */
-int file_copy_to(int fd, const char *path, char *saved_path);
+[[nodiscard]] int file_copy_to(int fd, const char *path, char *saved_path);
 
 #endif

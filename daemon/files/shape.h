@@ -12,9 +12,9 @@ uint32_t shape_chains(const char *path, uint64_t records);
 
 /* Creates a private file, replacing any of that name, and lets fill() store the records. 0: it is complete and on
  * disk. After fill()'s error or -errno there is no file. */
-int shape_build(const char *path, uint32_t chains, int tdb_flags,
-		int (*fill)(struct tdb_context *to, void *arg), void *arg);
+[[nodiscard]] int shape_build(const char *path, uint32_t chains, int tdb_flags,
+			      int (*fill)(struct tdb_context *to, void *arg), void *arg);
 /* For fill(): adds a record that the file does not have yet. 0 or -errno */
-int shape_add(struct tdb_context *to, TDB_DATA key, TDB_DATA value);
+[[nodiscard]] int shape_add(struct tdb_context *to, TDB_DATA key, TDB_DATA value);
 
 #endif

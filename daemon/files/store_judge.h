@@ -44,12 +44,12 @@ static inline bool store_is_mendable(const struct store_verdict *v)
  * record and each free piece that the file's lists name is one, and none overlaps another;
  * -EBADMSG: not so, for v->why; -ENOMEM. lost: NULL, or who gets the parts, which counts only with
  * 0 and no odd_bytes. */
-int store_judge(const void *file, size_t len, struct store_verdict *v,
-		const struct store_lost *lost);
+[[nodiscard]] int store_judge(const void *file, size_t len, struct store_verdict *v,
+			      const struct store_lost *lost);
 /* The same of an open file, whose caller keeps others from writing; or -errno */
-int store_judge_file(int fd, struct store_verdict *v, const struct store_lost *lost);
+[[nodiscard]] int store_judge_file(int fd, struct store_verdict *v, const struct store_lost *lost);
 /* If the list of that key leads to a record with a value of just len bytes: these, and *at is where they lie in the
  * file; else it is 0. Any file will do. 0 or -errno */
-int store_judge_find(int fd, struct slice key, void *value, size_t len, size_t *at);
+[[nodiscard]] int store_judge_find(int fd, struct slice key, void *value, size_t len, size_t *at);
 
 #endif

@@ -7,8 +7,8 @@
 #include <tdb.h>
 
 /* fsync(). After a failure the next sync has to write the whole file again. */
-int sync_file(int fd);
+[[nodiscard]] int sync_file(int fd);
 /* tdb_transaction_commit(), which fails in the same way if any of its syncs fails */
-int sync_commit(struct tdb_context *tdb);
+[[nodiscard]] int sync_commit(struct tdb_context *tdb);
 
 #endif

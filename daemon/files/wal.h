@@ -28,22 +28,22 @@
 
 /* Creates a log; -EEXIST if there is one. The file must be on disk, and have a sequence number. *at is where the next
  * entry goes, here and in wal_append(); after an error it is 0, and the log is to be closed. */
-int wal_begin(struct tdb_context *tdb, uint64_t *at);
+[[nodiscard]] int wal_begin(struct tdb_context *tdb, uint64_t *at);
 /* Logs a change durably, before it goes into tdb. It must not replace all records. is_link: tdb's name is a
  * symbolic link. */
-int wal_append(struct tdb_context *tdb, bool is_link, const struct core_change *change,
-	       uint64_t *at);
+[[nodiscard]] int wal_append(struct tdb_context *tdb, bool is_link,
+			     const struct core_change *change, uint64_t *at);
 /* Syncs the file of tdb, and removes its log, if it has one. Nobody may write to the file meanwhile.
  * After an error the log has to be recovered. */
-int wal_close(struct tdb_context *tdb);
+[[nodiscard]] int wal_close(struct tdb_context *tdb);
 
 /* Rebuilds the database from its log, if it has one. Call it before opening a file that this process has not written.
  * -EBADMSG: log or checkpoint is damaged, so the file cannot be trusted either. */
-int wal_recover(const char *path);
+[[nodiscard]] int wal_recover(const char *path);
 /* The same for the file of another node, which stays as it is: the database goes to a new file, `to`. -ENOENT: there
  * is no need */
-int wal_export(const char *path, const char *to);
+[[nodiscard]] int wal_export(const char *path, const char *to);
 /* Saves a damaged log and its checkpoint under other names */
-int wal_discard(const char *path);
+[[nodiscard]] int wal_discard(const char *path);
 
 #endif

@@ -15,18 +15,19 @@ struct wal_file {
 };
 
 /* Creates an empty log, and syncs it */
-int wal_file_create(const char *path, const struct core_content *first);
+[[nodiscard]] int wal_file_create(const char *path, const struct core_content *first);
 /* -EBADMSG: its header is damaged, or of another version. The caller closes f->fd after a success. */
-int wal_file_open(struct wal_file *f, const char *path, int open_flags);
+[[nodiscard]] int wal_file_open(struct wal_file *f, const char *path, int open_flags);
 /* Writes an entry at *at, syncs it, and advances *at. before: the version that it changes */
-int wal_file_write(const struct wal_file *f, uint64_t *at, const struct core_content *before,
-		   const struct core_change *change, uint32_t checkpoint_bytes);
+[[nodiscard]] int wal_file_write(const struct wal_file *f, uint64_t *at,
+				 const struct core_content *before,
+				 const struct core_change *change, uint32_t checkpoint_bytes);
 /* checkpoint_bytes of the first entry: the checkpoint's length before any of these entries went into it; or 0 */
 uint32_t wal_file_checkpoint_bytes(const struct wal_file *f);
 /* The highest version that an entry changes, or f->first. It was stored, even if that entry is torn. After an error
  * it is that of the entries that could be read. */
-int wal_file_stored(const struct wal_file *f, struct core_content *stored);
+[[nodiscard]] int wal_file_stored(const struct wal_file *f, struct core_content *stored);
 /* Stores all entries that follow on from tdb's version, in transactions of whole entries */
-int wal_file_replay(const struct wal_file *f, struct tdb_context *tdb);
+[[nodiscard]] int wal_file_replay(const struct wal_file *f, struct tdb_context *tdb);
 
 #endif

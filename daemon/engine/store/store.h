@@ -15,7 +15,7 @@
 	256U /* that a new record gets, filled with zeros: enough for that of an open file */
 
 /* Makes the folders, checks free space, starts the workers. 0 or -errno, with the reason logged */
-int store_open(struct engine *e);
+[[nodiscard]] int store_open(struct engine *e);
 void store_close(struct engine *e);
 
 /* The number of hash chains of volatile databases that are opened from now on; for others see daemon/files/shape.c */
@@ -24,7 +24,7 @@ void store_tune(struct engine *e, uint32_t hash_size);
 /* Reports the persistent databases that are on this node's disk to the core: before it joins. 0, or
  * -errno for one that cannot be opened now: without it this node would pass for one that has
  * nothing of it. */
-int store_find_persistent(struct engine *e);
+[[nodiscard]] int store_find_persistent(struct engine *e);
 
 /* Whether there is room for the file of a database, if it is not open here already */
 bool store_has_room(struct engine *e, uint32_t db_id, uint32_t db_flags);
@@ -33,36 +33,38 @@ bool store_has_room(struct engine *e, uint32_t db_id, uint32_t db_flags);
 const char *store_find_removed(struct engine *e);
 
 /* For the clients' controls. path lent until the database is closed; -ENOENT */
-int store_db_path(struct engine *e, uint32_t db_id, const char **path);
+[[nodiscard]] int store_db_path(struct engine *e, uint32_t db_id, const char **path);
 /* A client has attached it, and may have its file open from now on */
 void store_db_attached(struct engine *e, uint32_t db_id);
 /* The length of its file; 0: it is not open */
 uint64_t store_db_bytes(const struct engine *e, uint32_t db_id);
 /* The flags a client has to open the file with (DB_OPEN_FLAGS); -ENOENT */
-int store_db_open_flags(struct engine *e, uint32_t db_id, int *tdb_flags);
+[[nodiscard]] int store_db_open_flags(struct engine *e, uint32_t db_id, int *tdb_flags);
 /* The id of another process that has the file open as clients have; 0: none */
-int store_db_user(struct engine *e, uint32_t db_id);
-int store_db_enable_seqnum(struct engine *e, uint32_t db_id);
+[[nodiscard]] int store_db_user(struct engine *e, uint32_t db_id);
+[[nodiscard]] int store_db_enable_seqnum(struct engine *e, uint32_t db_id);
 /* Why the file of a persistent database is not used, and what helps: a sentence, lent until the
  * next call into the store; NULL: it is good */
 const char *store_db_damage(const struct engine *e, uint32_t db_id);
 
 /* store_seqnum.c. changed: calls tell() for each volatile database whose sequence number has changed
- * since tell() of it has returned true. raise: another node's has changed; -ENOENT */
+ * since tell() of it has returned true. raise: another node's has changed; -ENOENT may be ignored, since
+ * no client has cached anything of a database that is not open */
 void store_seqnum_changed(struct engine *e, bool (*tell)(void *arg, uint32_t db_id), void *arg);
 int store_seqnum_raise(struct engine *e, uint32_t db_id);
 
 /* The core's ops for the store (core_ops.h has what they mean) */
-int store_db_open(struct engine *e, uint32_t db_id, const char *name, uint32_t db_flags);
+[[nodiscard]] int store_db_open(struct engine *e, uint32_t db_id, const char *name,
+				uint32_t db_flags);
 void store_db_close(struct engine *e, uint32_t db_id);
-int store_lock(struct engine *e, uint32_t db_id, struct slice key);
-int store_trylock(struct engine *e, uint32_t db_id, struct slice key);
+[[nodiscard]] int store_lock(struct engine *e, uint32_t db_id, struct slice key);
+[[nodiscard]] int store_trylock(struct engine *e, uint32_t db_id, struct slice key);
 void store_unlock(struct engine *e, uint32_t db_id, struct slice key);
-int store_get(struct engine *e, uint32_t db_id, struct slice key, struct record_header *h,
-	      struct slice *body);
-int store_put(struct engine *e, uint32_t db_id, struct slice key, const struct record_header *h,
-	      struct slice body);
-int store_del(struct engine *e, uint32_t db_id, struct slice key);
+[[nodiscard]] int store_get(struct engine *e, uint32_t db_id, struct slice key,
+			    struct record_header *h, struct slice *body);
+[[nodiscard]] int store_put(struct engine *e, uint32_t db_id, struct slice key,
+			    const struct record_header *h, struct slice body);
+[[nodiscard]] int store_del(struct engine *e, uint32_t db_id, struct slice key);
 /* After each event: perhaps the peers have taken it now */
 void store_sweep_go_on(struct engine *e);
 void store_sweep_start(struct engine *e, uint32_t db_id, uint64_t cookie);
@@ -92,7 +94,7 @@ void store_transfer_keeps(struct engine *e, uint32_t db_id);
 void store_freeze(struct engine *e);
 /* One volatile database, to be wiped: core_db_frozen() follows */
 void store_db_freeze(struct engine *e, uint32_t db_id);
-int store_db_wipe(struct engine *e, uint32_t db_id);
+[[nodiscard]] int store_db_wipe(struct engine *e, uint32_t db_id);
 void store_db_thaw(struct engine *e, uint32_t db_id);
 void store_unfreeze(struct engine *e);
 

@@ -191,10 +191,12 @@ struct store {
 /* NULL when it is not open */
 struct store_db *store_db_by_id(struct store *s, uint32_t db_id);
 
-/* store_worker.c. events->packet gets the channel, whose owner is the worker. */
+/* store_worker.c. events->packet gets the channel, whose owner is the worker. A start that fails is
+ * repeated by a timer. */
 enum { STORE_WORKER_FAILURES = 10 }; /* and the engine exits, if it cannot do without that worker */
-int store_worker_start(struct store_worker *w, struct store *s, const struct channel_events *events,
-		       void (*restarted)(struct store_worker *w));
+[[nodiscard]] int store_worker_start(struct store_worker *w, struct store *s,
+				     const struct channel_events *events,
+				     void (*restarted)(struct store_worker *w));
 /* One of a pool that has no job, started if it does not run yet; NULL: none can be had now */
 struct store_worker *store_worker_free(struct store *s, struct store_worker *pool, size_t n,
 				       const struct channel_events *events,
@@ -208,10 +210,10 @@ struct writer store_worker_job(struct store_worker *w, enum ipc_type type,
 void store_worker_unlock(struct store_worker *w);
 
 /* store_wait.c */
-int store_wait_open(struct store *s);
+[[nodiscard]] int store_wait_open(struct store *s);
 void store_wait_close(struct store *s);
 /* The core wants this key's lock: core_key_unlocked() when it can be had */
-int store_wait_add(struct store *s, struct store_db *db, struct slice key);
+[[nodiscard]] int store_wait_add(struct store *s, struct store_db *db, struct slice key);
 void store_wait_db_closed(struct store *s, struct store_db *db);
 
 /* store_seqnum.c */
@@ -228,22 +230,22 @@ void store_read_db_closed(struct store *s, struct store_db *db);
 /* store_file.c. Whether the folder has that much free space, in bytes; if not, it is logged */
 bool store_has_space(const char *dir, uint64_t needed);
 /* Makes or opens the file */
-int store_db_create(struct store *s, struct store_db *db);
+[[nodiscard]] int store_db_create(struct store *s, struct store_db *db);
 /* Only opens it, without a look at what is in it. 0 or -errno */
-int store_db_open_file(struct store *s, struct store_db *db, int open_flags);
+[[nodiscard]] int store_db_open_file(struct store *s, struct store_db *db, int open_flags);
 /* The same, of another file that has taken its place */
-int store_db_reopen(struct store *s, struct store_db *db);
+[[nodiscard]] int store_db_reopen(struct store *s, struct store_db *db);
 /* Leaves a whole file on disk, without a log. No worker may be at it, unless it was killed. */
 void store_db_settle(struct store_db *db);
 /* For an engine that is stopping because the records no longer match db->checksum: has the next start find that too */
 void store_db_condemn(struct store_db *db);
 /* Whether libtdb can work with a file that is there already; such a one is never made anew. 0;
  * -EBADMSG: it is damaged, for *why; another error: it is not known. */
-int store_db_judge(struct store_db *db, const char **why);
+[[nodiscard]] int store_db_judge(struct store_db *db, const char **why);
 
 /* store_shape.c. Of a file that was judged good: if it is unfit for its records, one with the same records takes its
  * place. 0, also when no such file can be made; -errno: it must not be used */
-int store_shape(struct store *s, struct store_db *db);
+[[nodiscard]] int store_shape(struct store *s, struct store_db *db);
 
 /* store_transfer.c. What became of a job, which is gone afterwards */
 void store_transfer_read(struct store *s, const struct store_job *x, int rc, uint32_t next_chain);
@@ -263,17 +265,17 @@ void store_replica_db_closed(struct store *s, struct store_db *db);
 
 /* store_history.c. Of a file that is there already and that libtdb can use: 0; -EBADMSG: its
  * records do not match their checksum, or are none of a cluster's databases, for *why */
-int store_history_db_opened(struct store *s, struct store_db *db, const char **why);
+[[nodiscard]] int store_history_db_opened(struct store *s, struct store_db *db, const char **why);
 /* As the core's ops have it (core_ops.h), of a file that may be none of this node's own */
 void store_history_name(struct store *s, struct store_db *db, struct core_content *content,
 			struct core_history *past);
 
 /* store_adopt.c: of databases that this node has no file of, it gets one that is there for another
  * node. 0; -errno: there is one, and it cannot be copied: an empty one must not take its place */
-int store_adopt(struct engine *e);
+[[nodiscard]] int store_adopt(struct engine *e);
 
 /* store_record.c. Not 0: the value is too short */
-int store_header_read(struct cursor *c, struct record_header *h);
+[[nodiscard]] int store_header_read(struct cursor *c, struct record_header *h);
 /* Stops the engine if rc, the result of using a file in volatile_dir, is -EUCLEAN */
 bool store_stop_if_damaged(struct engine *e, const struct store_db *db, int rc);
 

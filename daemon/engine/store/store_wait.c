@@ -305,7 +305,7 @@ void store_wait_db_closed(struct store *s, struct store_db *db)
 				struct store_worker *w = x->worker;
 
 				store_worker_stop(w);
-				store_worker_start(w, s, &wait_events, wait_worker_restarted);
+				(void)store_worker_start(w, s, &wait_events, wait_worker_restarted);
 			}
 			x->worker = NULL;
 			wait_drop(s, x);
@@ -351,7 +351,7 @@ int store_wait_open(struct store *s)
 	if (s->locker == NULL)
 		return -ENOMEM;
 	for (size_t i = 0; i < s->locker_n; i++)
-		store_worker_start(&s->locker[i], s, &wait_events, wait_worker_restarted);
+		(void)store_worker_start(&s->locker[i], s, &wait_events, wait_worker_restarted);
 	return 0;
 }
 

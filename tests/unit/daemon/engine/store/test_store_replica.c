@@ -52,7 +52,7 @@ static void test_commit(void **state)
 	uint8_t buf[512];
 
 	assert_int_equal(store_db_open(&w->engine, P, "p.tdb", DB_PERSISTENT), 0);
-	store_find_persistent(&w->engine);
+	assert_int_equal(store_find_persistent(&w->engine), 0);
 	assert_int_equal(w->core.found, 1);
 	content = content_of(w);
 	assert_int_equal(content.generation, 0);
