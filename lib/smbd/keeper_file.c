@@ -2,7 +2,8 @@
 /*
  * keeper_file.c: the run file, RUN_DIR/smbd-NAME.run: seven lines (state, address, port, Samba's lock
  * directory, words, who started it, interfaces) that outlive the keeper, and the lock that does not.
- * An older keeper's has no seventh, and nothing of samba-dcerpcd in the sixth.
+ * That of release 0.1 has no seventh, and nothing of samba-dcerpcd in the sixth. It has to stay readable, because
+ * after `make install` the agent's monitor and stop meet the keeper of any release.
  *
  * The lock is a plain POSIX one, so that F_GETLK tells who holds it: the keeper opens the file once
  * and its children do not get it.
@@ -89,7 +90,6 @@ static void parse(char *text, struct keeper_file *f)
 		if (strcmp(interfaces, keeper_interfaces_names[i]) == 0)
 			f->interfaces = (enum keeper_interfaces)i;
 	}
-	f->is_older = interfaces == NULL;
 	f->port = (unsigned int)strtoul(port, NULL, 10);
 	copy(f->address, sizeof(f->address), address);
 	copy(f->lock_dir, sizeof(f->lock_dir), lock_dir);
