@@ -34,8 +34,8 @@ void core_witness_answered(struct core *c, const struct core_witness_answer *a);
 #define CORE_ALL_DBS 0U
 /* Serves the best replica of the active nodes at an admin's request, though it is below the floor. A new generation
  * follows, unless the view changes first: then nothing has happened. While the data gate is closed, this opens it. 0;
- * -ENOENT: no such database waits for a version; -EAGAIN: the view is not active; -EOPNOTSUPP: a member runs an older
- * release; -EINVAL: the gate opens only for CORE_ALL_DBS. */
+ * -ENOENT: no such database waits for a version; -EAGAIN: the view is not active; -EINVAL: the gate opens only for
+ * CORE_ALL_DBS. */
 int core_accept_loss(struct core *c, uint32_t db_id);
 /* The same to stop reporting an accepted loss, because the missing version will never come back. With CORE_ALL_DBS the
  * skipped nodes are forgotten too. */
