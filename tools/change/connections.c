@@ -23,8 +23,7 @@ static const char *keeping_refusal(struct operation *o, const struct cib_primiti
 
 	if (obstacle != NULL || field_bool(address, "move_keeps", false))
 		return obstacle;
-	return field_text(address, "move_resets_because",
-			  "its node does not answer, or runs release 0.5 or older");
+	return field_text(address, "move_resets_because", "its node does not answer");
 }
 
 struct connection_count connections_of(struct operation *o, const struct cib_primitive *p)

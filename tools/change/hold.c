@@ -24,9 +24,6 @@
 #include "lib/fd.h"
 #include "lib/monotonic.h"
 
-/* The ban of release 0.4's verify, which has its end only in its rule */
-#define OLD_PREFIX "cotdb-verify-"
-
 #define SPARE_S	   60 /* beyond --timeout: for the last poll, and for clocks that differ */
 #define END_FORMAT "%Y-%m-%d %H:%M:%SZ"
 #define RETRY_MS   1000U
@@ -140,17 +137,12 @@ int hold_effects(const struct operation *o, const struct hold *h, struct forecas
 /* When a constraint expires, in seconds since 1970; 0: it is not of a hold */
 static long long end_of(const xmlNode *location)
 {
-	const xmlNode *date = child_of(child_of(location, "rule"), "date_expression");
-	const char *id = attr_of(location, "id"), *end = date != NULL ? attr_of(date, "end") : NULL;
-	struct tm tm = { 0 };
+	const char *id = attr_of(location, "id");
 
 	if (id == NULL || strchr(id, '\'') != NULL) /* it goes into an XPath */
 		return 0;
 	if (strncmp(id, CIB_HOLD_ID, strlen(CIB_HOLD_ID)) == 0)
 		return strtoll(id + strlen(CIB_HOLD_ID), NULL, 10);
-	if (strncmp(id, OLD_PREFIX, strlen(OLD_PREFIX)) == 0 && end != NULL &&
-	    strptime(end, END_FORMAT, &tm) != NULL)
-		return timegm(&tm);
 	return 0;
 }
 

@@ -22,7 +22,7 @@ void check_space(const struct cib *cib, uint32_t nodeid, struct cib_findings *f)
  * this node's first, the caller's to put; NULL: no daemon runs here. */
 struct json_object *check_daemons(const struct cib *cib, struct cib_findings *f);
 /* What the nodes of these statuses publish (doc/design/serving.md), as a list, the caller's to put. It lacks those that
- * do not answer, or refuse as an older release does. */
+ * do not answer. */
 struct json_object *check_serving(const struct cib *cib, struct json_object *statuses);
 /* problems.c: what the rules of `cotdb health` find on these nodes about databases, disks and named streams, and what the
  * other nodes have found about their firewalls and network cards */

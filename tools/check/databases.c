@@ -34,10 +34,7 @@ static const struct database {
 	{ "leases.tdb", CIB_RULE_NOT_CLUSTERED, AT_START, NULL },
 	{ "g_lock.tdb", CIB_RULE_NOT_CLUSTERED, ON_DEMAND, NULL },
 	{ "smbXsrv_open_global.tdb", CIB_RULE_LOCAL_OPENS, AT_START, NULL },
-#define LOCAL(name, opened, effect)                                                                \
-	{                                                                                          \
-		name ".tdb", CIB_RULE_LOCAL_DATABASE, opened, effect                               \
-	}
+#define LOCAL(name, opened, effect) { name ".tdb", CIB_RULE_LOCAL_DATABASE, opened, effect }
 	LOCAL("smbXsrv_session_global", AT_START,
 	      "a client that reconnects to another node cannot end its old session"),
 	LOCAL("smbXsrv_client_global", AT_START,
@@ -94,7 +91,7 @@ static bool smbd_is_pending(const struct cib *cib, struct json_object *status)
 	return false;
 }
 
-/* Whether the node's smbd has attached all that it will. Releases before 0.3 do not report it. */
+/* Whether the node's smbd has attached all that it will. */
 static bool smbd_is_settled(const struct cib *cib, struct json_object *status)
 {
 	if (field_count(status, "samba.databases") == 0 ||

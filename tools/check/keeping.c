@@ -47,9 +47,7 @@ void check_forwarding(const struct cib *cib, json *statuses, struct cib_findings
 		return;
 	FOR_EACH_IN (status, statuses) {
 		FOR_EACH_IN (a, field(status, "addresses")) {
-			const char *why = field(a, "move_keeps") == NULL
-					      ? "its cotdb is release 0.5 or older"
-					      : field_text(a, "forward_error", NULL);
+			const char *why = field_text(a, "forward_error", nullptr);
 
 			if (why == NULL)
 				continue;

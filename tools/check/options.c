@@ -17,9 +17,6 @@
 /* The value that a node runs with; NULL if its release does not report it */
 static const char *in_force(struct json_object *status, enum option_id id)
 {
-	if (field(status, "options") == NULL && id == OPTION_recovery_lock &&
-	    field(status, "recovery_lock") != NULL)
-		return field_text(status, "recovery_lock.path", "");
 	/* Other nodes report encrypt only if it was given (status_options_json()) */
 	return field_text(field(status, "options"), option_table[id].name,
 			  id == OPTION_encrypt && field(status, "options") != NULL

@@ -209,12 +209,10 @@ static int failure_code(const struct supervisor_answer *a)
 	return a->ocf > 0 ? a->ocf : OCF_ERR_GENERIC;
 }
 
-/* Older daemons only tell how long the present reason has lasted */
 static uint64_t waiting_ms_of(const char *text)
 {
 	struct json_object *answer = json_tokener_parse(text);
-	uint64_t waiting_ms =
-	    field_number(answer, "waiting_ms", field_number(answer, "since_ms", UINT64_MAX));
+	uint64_t waiting_ms = field_number(answer, "waiting_ms", UINT64_MAX);
 
 	json_object_put(answer);
 	return waiting_ms;
@@ -489,7 +487,6 @@ static int act_validate(const struct supervisor_act *act)
 static int act_reload(const struct supervisor_act *act)
 {
 	char request[sizeof(SUPERVISOR_RELOAD) + OPTIONS_LINES_SIZE] = SUPERVISOR_RELOAD;
-	uint64_t deadline_ms = monotonic_ms() + act->timeout_ms;
 	char text[512] = "the options are too long";
 	struct supervisor_answer a;
 	struct options options;
@@ -499,11 +496,6 @@ static int act_reload(const struct supervisor_act *act)
 	    options_lines(&options, request + strlen(request)) != 0)
 		return say(act, OCF_ERR_CONFIGURED, text);
 	error = supervisor_ask(act->run_dir, request, act->timeout_ms, &a);
-	if (error == -ECONNRESET &&
-	    supervisor_ask(act->run_dir, "status", left_ms(deadline_ms, ASK_MS), &a) == 0)
-		return say(act, OCF_ERR_UNIMPLEMENTED,
-			   "the running daemon is an older release and cannot reload: restart it "
-			   "to change options");
 	if (error != 0)
 		return say_silent(act, error);
 	if (a.refusal[0] != '\0')
@@ -525,8 +517,7 @@ static int act_link(const struct supervisor_act *act)
 	error = supervisor_ask(act->run_dir, "status", act->timeout_ms, &a);
 	if (error != 0)
 		return say_silent(act, error);
-	/* Release 0.1 does not name its socket */
-	if (a.socket[0] != '\0' ? strcmp(a.socket, usual) != 0 : !socket_path_is_busy(usual))
+	if (strcmp(a.socket, usual) != 0)
 		return say(act, OCF_SUCCESS,
 			   "no link was created, because the option socket is set");
 	error = socket_path_link(act->options[0], usual);

@@ -119,13 +119,11 @@ static void client_add(const struct node_client *client, json *list)
 }
 
 /* Why a client that has nothing open is left */
-static const char *client_state(const struct emptying *e, json *client)
+static const char *client_state(json *client)
 {
 	if (!field_bool(client, "is_kept", false))
 		return "it has to disconnect by itself";
-	return e->clients.is_release_0_6
-		   ? "it may be busy; release 0.6, which that node runs, cannot tell"
-		   : "it is busy, or has several channels";
+	return "it is busy, or has several channels";
 }
 
 static void client_print(const struct emptying *e, json *client)
@@ -144,7 +142,7 @@ static void client_print(const struct emptying *e, json *client)
 	    field_text(client, "client", "a client"), user != NULL ? user : "",
 	    field_bool(client, "uses_node_address", false) ? "the node's own address " : "",
 	    field_text(client, "address", "an unknown address"), field_text(client, "pid", "?"),
-	    locked, n > 0 ? files : client_state(e, client), n == NODE_CLIENT_FILES ? ", ..." : "");
+	    locked, n > 0 ? files : client_state(client), n == NODE_CLIENT_FILES ? ", ..." : "");
 	free(user);
 	free(files);
 }
@@ -201,14 +199,6 @@ static void free_ones_note(struct emptying *e)
 			add_bool(e->once_free, pid_text(e->clients.list[i], pid), true);
 }
 
-/* Returns how many clients seem free. Release 0.6 has only one kind of hold, which takes busy clients too. */
-static size_t free_ones_hold(struct emptying *e, bool with_busy)
-{
-	if (e->clients.is_release_0_6)
-		return with_busy ? node_clients_change(&e->clients, KEPT_HOLD, seems_free) : 0;
-	return node_clients_change(&e->clients, with_busy ? KEPT_HOLD_BUSY : KEPT_HOLD, seems_free);
-}
-
 /* The list is as of the end */
 static void round_run(struct emptying *e, bool with_busy)
 {
@@ -218,7 +208,8 @@ static void round_run(struct emptying *e, bool with_busy)
 		return;
 	free_ones_note(e);
 	held_ms = monotonic_ms();
-	if (free_ones_hold(e, with_busy) == 0)
+	if (node_clients_change(&e->clients, with_busy ? KEPT_HOLD_BUSY : KEPT_HOLD, seems_free) ==
+	    0)
 		return;
 	/* Any later, a client may have opened a file, and be idle and held again for another command */
 	if (clients_read(e, true) && monotonic_ms() - held_ms < KEPT_IDLE_MS) {
@@ -342,10 +333,7 @@ static char *advice_of(const struct emptying *e)
 		list_add_text(list, "have those of its own address connect to a service address");
 	if (has_files)
 		list_add_text(list, "ask those with open files and directories to close them");
-	if (has_busy && e->clients.is_release_0_6)
-		list_add_text(list,
-			      "leave out --gentle, since its release 0.6 cannot tell who is idle");
-	else if (has_busy)
+	if (has_busy)
 		list_add_text(list, "let the busy ones finish");
 	list_add_text(list, list_at(list, 0) != NULL ? "and try again" : "try again");
 	text = list_text(list);

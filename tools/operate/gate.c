@@ -15,13 +15,9 @@
 #include "lib/monotonic.h"
 #include "tools/common/run.h"
 
-/* A node takes addresses once the agent's node attribute smbd-RESOURCE is in the CIB. With the agents up to release 0.5,
- * that can be 5 s after its last change on any node (update_attr_on_host() in pacemaker-attrd).
- * Nodes of release 0.3 or older are not waited for, as the agent of 0.1 does not set it. */
+/* A node takes addresses once the agent's node attribute smbd-RESOURCE is in the CIB. */
 static bool is_announced(struct operation *o, const struct cib_node *n, struct verdict *v)
 {
-	if (field_bool(cluster_state_node(o, n)->serving, "is_refused", false))
-		return true;
 	FOR_EACH_PRIMITIVE (p, o->state.cib) {
 		char *attribute;
 		bool is_set;

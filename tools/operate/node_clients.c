@@ -177,9 +177,13 @@ static bool kept_read(struct node_clients *c, struct cotdb *h, struct verdict *w
 		(void)fd_wait(-1, 0, monotonic_ms() + POLL_MS);
 	}
 	if (kept == NULL)
-		return never(why, "its daemon does not answer, or is release 0.5 or older");
+		return never(why, "its daemon does not answer");
+	/* Release 0.6 would take KEPT_HOLD for busy clients too */
+	if (field(kept, "idle_ms") == nullptr) {
+		json_object_put(kept);
+		return never(why, "its daemon is older than release 0.7");
+	}
 	c->n_kept_connections = field_number(kept, "count", 0);
-	c->is_release_0_6 = field(kept, "idle_ms") == NULL;
 	if (field_number(kept, "failed_ms_ago", UINT64_MAX) <= monotonic_ms() - c->o->input_ms)
 		(void)never(&c->not_kept, "%s", field_text(kept, "failed_why", "?"));
 	c->watches.booted_us = field_number(kept, "booted_us", 0);

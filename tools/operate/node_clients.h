@@ -30,7 +30,6 @@ struct node_clients {
 	uint64_t n_kept_connections; /* the list may lack some */
 	xmlHashTable *by_pid;
 	bool only_quiet;
-	bool is_release_0_6; /* that node cannot tell whether a client is idle */
 	/* Why the node has failed to keep a connection since the command began; "": it has not */
 	struct verdict not_kept;
 	struct watches watches;

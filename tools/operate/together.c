@@ -14,20 +14,10 @@
 #include <stdlib.h>
 #include <time.h>
 #include <libxml/xpath.h>
-#include "daemon/common/options.h"
 
 #define STAMP "restart_stamp"
 
 /* ---- the change ---- */
-
-/* Pacemaker only reloads for a parameter that the agent lacked when it started the instance (calculate_restart_digest()
- * of 2.1.5 and 3.0). So for release 0.4 and older, one of their parameters is set to its default instead. */
-static struct cib_pair substitute_of(const struct cib_primitive *p)
-{
-	return cib_is_cotdb(p)
-		   ? (struct cib_pair){ .name = "port", .value = option_table[OPTION_port].dflt }
-		   : (struct cib_pair){ .name = "smbd", .value = "/usr/sbin/smbd" };
-}
 
 static xmlNode *match_first(xmlNode *from, const char *xpath)
 {
@@ -58,28 +48,26 @@ static char *xpath_of(const struct cluster_state *state, const struct cib_primit
 			   cluster_state_epoch(state), p->id);
 }
 
-/* Sets the stamp or its substitute in a copy of the current CIB, and returns that <nvpair>; NULL: p is not found */
+/* Sets the stamp in a copy of the current CIB, and returns that <nvpair>; NULL: p is not found */
 static xmlNode *parameter_set(const struct cluster_state *state, xmlDoc *copy,
-			      const struct cib_primitive *p, const char *name)
+			      const struct cib_primitive *p)
 {
 	char now[24], *xpath = xpath_of(state, p);
-	xmlNode *primitive = match_first(xmlDocGetRootElement(copy), xpath), *set, *pair = NULL;
-	const bool is_stamp = is_same(name, STAMP);
+	xmlNode *primitive = match_first(xmlDocGetRootElement(copy), xpath), *set, *pair;
 
 	free(xpath);
 	if (primitive == NULL)
 		return NULL;
-	if (is_stamp)
-		pair = match_first(primitive, "instance_attributes/nvpair[@name='" STAMP "']");
+	pair = match_first(primitive, "instance_attributes/nvpair[@name='" STAMP "']");
 	if (pair == NULL) {
 		set = match_first(primitive, "instance_attributes[@id][not(rule)]");
 		pair = child_add(
 		    set != NULL ? set : child_add(primitive, "instance_attributes", "parameters"),
-		    "nvpair", name);
+		    "nvpair", STAMP);
 	}
 	(void)snprintf(now, sizeof(now), "%lld", (long long)time(NULL));
-	(void)xmlSetProp(pair, BAD_CAST "name", BAD_CAST name);
-	(void)xmlSetProp(pair, BAD_CAST "value", BAD_CAST(is_stamp ? now : substitute_of(p).value));
+	(void)xmlSetProp(pair, BAD_CAST "name", BAD_CAST STAMP);
+	(void)xmlSetProp(pair, BAD_CAST "value", BAD_CAST now);
 	return pair;
 }
 
@@ -89,8 +77,7 @@ int together_begin(struct operation *o, json *plan)
 	const struct cib_primitive *p =
 	    primitive_named(state->cib, field_text(plan, "resource", ""));
 	xmlDoc *copy = edit_copy(state->cib->doc);
-	xmlNode *pair = parameter_set(state, copy, p, field_text(plan, "parameter", "")),
-		*change = NULL;
+	xmlNode *pair = parameter_set(state, copy, p), *change = NULL;
 	char why[WHY_SIZE], *xpath = xpath_of(state, p);
 	bool is_done;
 
@@ -183,8 +170,8 @@ static bool instance_judge(const struct cib *cib, const struct transition *f,
 	return true;
 }
 
-static bool change_judge(struct operation *o, const struct cib_primitive *changed,
-			 const char *parameter, json *plan, struct verdict *v)
+static bool change_judge(struct operation *o, const struct cib_primitive *changed, json *plan,
+			 struct verdict *v)
 {
 	const struct cluster_state *state = &o->state;
 	json *also_stops = add_list(plan, "also_stops");
@@ -193,8 +180,8 @@ static bool change_judge(struct operation *o, const struct cib_primitive *change
 	bool is_possible;
 
 	add_text(plan, "resource", changed->id);
-	add_text(plan, "parameter", parameter);
-	(void)parameter_set(state, trial, changed, parameter);
+	add_text(plan, "parameter", STAMP);
+	(void)parameter_set(state, trial, changed);
 	is_possible = forecast_make(o, trial, &f, v->why);
 	FOR_EACH_PRIMITIVE (p, state->cib) {
 		bool is_demoted = false;
@@ -213,33 +200,12 @@ static bool change_judge(struct operation *o, const struct cib_primitive *change
 	return is_possible;
 }
 
-/* Whether an instance was started by an agent without the stamp */
-static bool lacks_stamp(const struct cib *cib, const struct cib_primitive *p)
-{
-	char *xpath =
-	    text_format("status//lrm_rsc_op[@id='%s_last_0'][@operation!='stop'][@rc-code=0]"
-			"[@op-force-restart][not(contains(@op-force-restart, '" STAMP "'))]",
-			p->id);
-	bool is_so = match_first(xmlDocGetRootElement(cib->doc), xpath) != NULL;
-
-	free(xpath);
-	return is_so;
-}
-
-static const char *parameter_choose(const struct cib *cib, const struct cib_primitive *p)
-{
-	const char *substitute = substitute_of(p).name;
-	const struct cib_value set = cib_param(p, substitute);
-
-	return set.text == NULL && set.open_set == NULL && lacks_stamp(cib, p) ? substitute : STAMP;
-}
-
 bool together_judge(struct operation *o, bool with_cotdb, json *plan, struct verdict *v)
 {
 	const struct cib *cib = o->state.cib;
 
 	FOR_EACH_PRIMITIVE (p, cib)
 		if ((with_cotdb ? cib_is_cotdb(p) : cib_is_smbd(p)) && node_running(cib, p) != NULL)
-			return change_judge(o, p, parameter_choose(cib, p), plan, v);
+			return change_judge(o, p, plan, v);
 	return never(v, "Pacemaker has not started it; see crm_mon -1rf");
 }

@@ -13,10 +13,8 @@
 #include "operate.h"
 
 #include <stdlib.h>
-#include "lib/samba/smb_conf.h"
 #include "lib/monotonic.h"
 #include "lib/smbd/claim.h"
-#include "tools/common/run.h"
 
 /* Each way also covers the updates that the earlier ways can make */
 enum way { WAY_NODE_BY_NODE, WAY_TOGETHER, WAY_NEW_RELEASE };
@@ -46,17 +44,9 @@ static const char *running_of(struct operation *o, const struct cib_node *n)
 			      : NULL;
 }
 
-/* Release 0.4 reports the installed version with its findings, every 45 s, and reliably only while smbd runs */
-static bool reports_with_findings(const struct node *n)
-{
-	return field(n->serving, "samba") == NULL && n->is_tested &&
-	       field(n->serving, "check.error") == NULL;
-}
-
 static const char *installed_of(const struct node *n)
 {
-	const char *version = field_text(
-	    n->serving, reports_with_findings(n) ? "smbd_build.version" : "samba.installed", "");
+	const char *version = field_text(n->serving, "samba.installed", "");
 
 	return version[0] != '\0' ? version : NULL;
 }
@@ -79,37 +69,17 @@ static bool may_start_smbd(struct operation *o, const struct cib_node *n)
 	return may_run_smbd(o, n) && (node_is_chosen(o->t, n) || !has_smbd(o, n));
 }
 
-/* Release 0.4 does not run testparm again after an installation. This command can, but only on its own node. */
-static bool accepts_conf(const struct operation *o, const struct node *own, struct verdict *v)
-{
-	const char *const argv[] =
-	    SMB_TESTPARM(field_text(own->serving, "config.path", SMB_CONF_PATH));
-	struct run r = run_function(run_exec, argv, answer_ms(o));
-
-	free(r.output);
-	return r.failure[0] == '\0' ||
-	       never(v, "%s cannot read Samba's configuration (%s); run testparm there", own->name,
-		     r.failure);
-}
-
-/* Whether the node has examined its Samba since the admin's last input, or is of a release that cannot */
+/* Whether the node has examined its Samba since the admin's last input */
 static bool has_reported(struct operation *o, const struct cib_node *n, struct verdict *v)
 {
 	const struct node *node = cluster_state_node(o, n);
 	const uint64_t since_ms = monotonic_ms() - o->input_ms;
 	const uint64_t age_ms = field_number(node->serving, "age_ms", UINT64_MAX);
-	const bool is_old = reports_with_findings(node);
-	const char *error =
-	    field_text(node->serving, is_old ? "smbd_build.error" : "samba.error", NULL);
+	const char *error = field_text(node->serving, "samba.error", nullptr);
 
-	if (field_bool(node->serving, "is_refused", false))
-		return true;
-	if (age_ms > since_ms ||
-	    (is_old && field_number(node->serving, "check.age_ms", UINT64_MAX) > since_ms - age_ms))
+	if (age_ms > since_ms)
 		return not_yet(v, "%s has not reported its version of Samba yet", n->name);
-	if (!is_old && field(node->serving, "samba") == NULL)
-		return true;
-	if (installed_of(node) == NULL && !is_old && error == NULL)
+	if (installed_of(node) == nullptr && error == nullptr)
 		return not_yet(v, "%s has not examined its Samba yet; see cotdb health", n->name);
 	if (installed_of(node) == NULL || error != NULL)
 		return never(v,
@@ -119,7 +89,7 @@ static bool has_reported(struct operation *o, const struct cib_node *n, struct v
 	if (node->is_tested && field_bool(node->serving, "samba.is_replaced", false) &&
 	    field(node->serving, "config.outdated_ms") != NULL)
 		return not_yet(v, "the new Samba on %s has not read smb.conf yet", n->name);
-	return !is_old || !node->is_self || accepts_conf(o, node, v);
+	return true;
 }
 
 /* ---- the plan ---- */
@@ -321,7 +291,7 @@ int update_plan(struct operation *o)
 			       "restart together; accept that with --allow-outage");
 }
 
-/* An engine that was started again may be newer than its supervisor. Those of release 0.4 and older do not say. */
+/* An engine that was started again may be newer than its supervisor. */
 bool update_covers(struct operation *o, const struct cib_node *n)
 {
 	json *status = cluster_state_node(o, n)->status;

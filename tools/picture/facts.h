@@ -8,7 +8,7 @@
  *   "status"        of this node's engine (daemon/engine/status/status.c), or else
  *   "engine_error"  an errno
  *   "peers"         the statuses of the other nodes that have answered
- *   "serving"       what each node that has answered publishes (doc/design/serving.md), or { "pnn", "is_refused": true }
+ *   "serving"       what each node that has answered publishes (doc/design/serving.md).
  *                   Each gets "clock_ms", the node's time at a moment that is the same for all.
  *   "supervisor"    its status
  *   "files"         by db_id, of this node: { "size_bytes", "records" }

@@ -79,7 +79,6 @@ static void clock_add(const struct node_answer *one, uint64_t asked_wall_ms, uin
 			   wall_ms - (ahead_ms < waited_ms ? ahead_ms : waited_ms));
 }
 
-/* An older release refuses the question */
 static void serving_ask(struct tool *t)
 {
 	const struct cotdb_control question = { .opcode = COTDB_CONTROL_SERVING };
@@ -94,11 +93,6 @@ static void serving_ask(struct tool *t)
 	asked_wall_ms = (uint64_t)time(NULL) * 1000;
 	ask_nodes(h, status, &question, t->deadline_ms - HANDOVER_MS, &answers);
 	for (struct node_answer *one = answers.of; one < answers.of + answers.n; one++) {
-		if (one->error == -EOPNOTSUPP) {
-			one->answer = json_object_new_object();
-			add_number(one->answer, "pnn", one->pnn);
-			add_bool(one->answer, "is_refused", true);
-		}
 		clock_add(one, asked_wall_ms, asked_us);
 		if (one->answer != NULL)
 			json_object_array_add(list, one->answer);
@@ -214,10 +208,7 @@ static void source_end(struct run *r, const struct tool *t, json *facts, const c
 /* A node that has not been active cannot read Samba's registry, and so has not checked it yet */
 static bool publishes_findings(json *facts)
 {
-	json *own = field_find(facts, "serving", "pnn", field_text(facts, "status.node.pnn", ""));
-
-	return field_bool(facts, "status.was_active", false) &&
-	       !field_bool(own, "is_refused", false);
+	return field_bool(facts, "status.was_active", false);
 }
 
 json *picture_gather(const struct tool *t, bool asks_pacemaker)

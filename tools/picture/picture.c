@@ -103,14 +103,13 @@ uint64_t link_stalled_ms(const struct node *sender, const struct node *n)
 	return 0;
 }
 
-/* Whether none of the nodes that have answered reaches this one. Older releases do not report that. */
+/* Whether none of the nodes that have answered reaches this one. */
 static bool node_is_cut_off(const struct picture *p, const struct node *n)
 {
 	bool is_any = false;
 
 	FOR_EACH_NODE (sender, p) {
-		if (field(sender->status, "processes") == NULL ||
-		    !field_bool(sender->status, "was_active", false))
+		if (!field_bool(sender->status, "was_active", false))
 			continue;
 		if (link_stalled_ms(sender, n) == 0)
 			return false;
@@ -178,7 +177,7 @@ static enum node_state state_of(const struct picture *p, const struct node *n)
 	return state_of_serving(n);
 }
 
-/* An engine sees which processes are connected to it. For an older one, or a silent one, Pacemaker's word is taken. */
+/* An engine sees which processes are connected to it. For a silent one, Pacemaker's word is taken. */
 enum service service_of(const struct node *n, const char *program)
 {
 	json *process = field_find(n->status, "processes", "program", program);
@@ -186,7 +185,7 @@ enum service service_of(const struct node *n, const char *program)
 
 	if (process != NULL)
 		return field_bool(process, "is_suspended", false) ? SERVICE_SUSPENDED : SERVICE_UP;
-	if (field(n->status, "processes") != NULL || !node_has_clients(n))
+	if (n->status != nullptr || !node_has_clients(n))
 		return SERVICE_DOWN;
 	if (resource == NULL || n->state == NODE_UNRESPONSIVE)
 		return SERVICE_UNKNOWN;
@@ -219,10 +218,7 @@ void picture_make(struct picture *p, json *facts)
 	p->inside = p->own = field(facts, "status");
 	nodes_list(p);
 	FOR_EACH_NODE (n, p) {
-		/* Release 0.1 does not list the addresses */
-		if (status_serves(n->status) &&
-		    (!status_serves(p->inside) ||
-		     (p->inside != p->own && field(p->inside, "addresses") == NULL)))
+		if (status_serves(n->status) && !status_serves(p->inside))
 			p->inside = n->status;
 		n->state = state_of(p, n);
 		n->role = role_of(p, n);

@@ -100,7 +100,7 @@ enum service service_of(const struct node *n, const char *program);
 /* ---- picture_ports.c ---- */
 
 /* How many TCP connections an element of a status's "addresses" has to ports other than smbd's. Its node has counted
- * them at most 7 s before it was asked. UINT64_MAX: not known, as with a node of release 0.5 */
+ * them at most 7 s before it was asked. UINT64_MAX: not known */
 uint64_t picture_other_connections(const struct picture *p, json *address);
 
 /* ---- picture_verdict.c ---- */

@@ -3,8 +3,7 @@
  * picture_verdict.c: each node's tests, the verdict on them, and whether the node is ready.
  *
  * A node's tests are those that it publishes, whatever their names. The commands add what the engines do not exchange:
- * whether the daemons run, and the state of single shares. These also stand in for the tests of release 0.4, which
- * publishes none. For older releases Pacemaker's word is taken: smbd's start succeeds only when it answers a request.
+ * whether the daemons run, and the state of single shares.
  *
  * A node that admits no clients is not ready, even if no other does. A fault of some shares counts only while another
  * server does better; otherwise one misspelt path would hold up all maintenance.
@@ -148,8 +147,6 @@ static void tests_read(const struct picture *p, const struct node *n, struct ser
 								 SERVING_FAILS,
 								 field_text(test, "result", "")),
 				 impact_of(test), field_text(test, "why", ""));
-	if (!field_bool(n->serving, "socket.is_there", true))
-		test_add(t, SERVING_SOCKET, SERVING_FAILS, IMPACT_ALL, "cotdb's socket is missing");
 	shares_test_add(p, n, true, t);
 	shares_test_add(p, n, false, t);
 }
@@ -260,8 +257,6 @@ static void server_judge(struct node *n, const struct serving_tests *tests)
 	if (lacks_smbd(n))
 		reason_add(n, UNREADY_PENDING, "smbd on %s is gone or suspended; see cotdb health",
 			   n->name);
-	if (field_bool(n->serving, "is_refused", false))
-		return;
 	if (field(n->serving, "config.error") != NULL)
 		reason_add(n, UNREADY_CONFIG,
 			   "%s cannot read Samba's configuration (%s); run testparm there", n->name,

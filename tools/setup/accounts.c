@@ -239,14 +239,10 @@ static bool is_current(const struct node *n, json *scope)
 	return true;
 }
 
-/* Releases before 0.6 publish nothing while smbd is stopped */
 static bool will_publish(const struct node *n)
 {
 	return node_has_clients(n) && n->role != ROLE_VOTER &&
-	       !field_bool(n->serving, "is_refused", false) &&
-	       !field_is(n->serving, "smbd", "none") &&
-	       (field(n->serving, "smbd") == NULL || field(n->serving, "directories") != NULL ||
-		field(n->serving, "users") != NULL);
+	       !field_is(n->serving, "smbd", "none");
 }
 
 static void node_compare(const struct setup *s, const struct node *first, const struct node *n,

@@ -149,7 +149,6 @@ static void way_clear(const struct mending *m, json *wanted, const char *kind, c
 	json_object_put(our_names);
 }
 
-/* A node of an older release tells only the uid */
 static void user_commands_add(const struct mending *m, json *scope, const char *key, json *user,
 			      struct texts *commands)
 {
@@ -157,9 +156,9 @@ static void user_commands_add(const struct mending *m, json *scope, const char *
 	const bool sets_home =
 	    field(user, "home") != NULL && (is_new || field_bool(scope, "has_homes", false));
 
-	texts_add(commands, "%s -u %s%s%s%s%s %s", is_new ? "useradd -M -N" : "usermod",
-		  field_text(user, "uid", "?"), field(user, "gid") != NULL ? " -g " : "",
-		  field_text(user, "gid", ""), sets_home ? " -d " : "",
+	texts_add(commands, "%s -u %s -g %s%s%s %s", is_new ? "useradd -M -N" : "usermod",
+		  field_text(user, "uid", "?"), field_text(user, "gid", "?"),
+		  sets_home ? " -d " : "",
 		  sets_home ? shell_word(field_text(user, "home", "")).text : "",
 		  shell_word(field_text(user, "name", key)).text);
 }

@@ -93,18 +93,10 @@ json *peers_ask(const char *node, const char *command)
 /* The answer of `cotdb setup --local` there. NULL: ssh does not get there, or that node has no such command */
 static json *peer_ask(const struct setup *s, const char *node, const char *option)
 {
-	static const char take_over[] = " --take-over";
 	char *local = request_for_peer(s, cluster_node_is_ready(cib_node_named(s->cib, node)));
-	char *command = text_format("%s %s --json", local, option),
-	     *at = strstr(command, take_over);
+	char *command = text_format("%s %s --json", local, option);
 	json *answer = peers_ask(node, command);
 
-	/* Release 0.5 does not take that option with --local */
-	if (at != NULL && field_number(answer, "error.code", 0) == TOOL_EXIT_USAGE) {
-		json_object_put(answer);
-		memset(at, ' ', strlen(take_over));
-		answer = peers_ask(node, command);
-	}
 	free(command);
 	free(local);
 	return answer;

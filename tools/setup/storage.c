@@ -361,7 +361,6 @@ static void lock_find(struct setup *s)
 	if (s->refusals.n > refusals || (has_directory && base_has(s, root_file_test, SETUP_LOCK)))
 		return;
 	s->has_old_lock = base_has(s, root_file_test, SETUP_OLD_LOCK);
-	/* The daemon would create the directory too, except in release 0.4 */
 	s->makes_lock_directory = !has_directory && !s->has_old_lock;
 	if (s->makes_lock_directory)
 		texts_add(&s->plan,

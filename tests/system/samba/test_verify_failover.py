@@ -13,8 +13,7 @@ ADDRESS = smbd.ADDRESSES[0]
 MOVE = f"share --failover --address {ADDRESS}"
 CONSTRAINTS = "cibadmin --query --scope constraints"
 BAN = "cotdb-temporary-"
-BAN_OF_0_4 = ('<rsc_location id="cotdb-verify-0" rsc="p_ip1"><rule id="r" score="0">'
-              '<date_expression id="d" operation="lt" end="{}-01-01 00:00:00Z"/></rule></rsc_location>')
+OTHER_BAN = '<rsc_location id="' + BAN + '{}-1-0" rsc="p_ip1" node="none" score="0"/>'
 
 
 def answer(c, word):
@@ -45,9 +44,10 @@ def check_move(c):
     done = answer(c, "yes")
     print(done.stdout)
     assert done.returncode == 0 and "The client waited" in done.stdout and smbd.where(ADDRESS) != source
-    c.sh(1, f"cibadmin --create --scope constraints --xml-text '{BAN_OF_0_4.format(2100)}'")
-    expect_excluded(c, "cotdb-verify-0")
-    c.sh(1, f"cibadmin --replace --scope constraints --xml-text '{BAN_OF_0_4.format(2020)}'")
+    c.sh(1, f"cibadmin --create --scope constraints --xml-text '{OTHER_BAN.format(4102444800)}'")
+    expect_excluded(c, BAN + "4102444800-1-0")
+    c.sh(1, f"cibadmin --delete --xml-text '{OTHER_BAN.format(4102444800)}' && "
+            f"cibadmin --create --scope constraints --xml-text '{OTHER_BAN.format(1577836800)}'")      # has expired
     source = smbd.where(ADDRESS)
     report = verify(c, MOVE + " --yes")
     expect_proved(report, ["share"])

@@ -17,7 +17,6 @@
 #define check_smbd	       mock_check_smbd
 #define check_daemons	       mock_check_daemons
 #define supervisor_ask_text    mock_supervisor_ask
-#define ask_nodes	       mock_ask_nodes
 #define tool_become	       mock_become
 #include "daemon/supervisor/supervisor_socket.c"
 #define node_json survey_node_json
@@ -81,22 +80,6 @@ int tool_become(struct tool *t, const char *name)
 	if (is_down)
 		_exit(0);
 	return tool_fail(t, TOOL_EXIT_FAILED, "cannot run %s", name);
-}
-
-/* ---- the other nodes ---- */
-
-#undef ask_nodes
-typeof(mock_ask_nodes) ask_nodes;
-
-/* One more, of an older release */
-void mock_ask_nodes(struct cotdb *h, json *status, const struct cotdb_control *c,
-		    uint64_t deadline_ms, struct node_answers *a)
-{
-	ask_nodes(h, status, c, deadline_ms, a);
-	a->of = reallocarray(a->of, a->n + 1, sizeof(*a->of));
-	if (a->of == NULL)
-		abort();
-	a->of[a->n++] = (struct node_answer){ .pnn = 9, .error = -EOPNOTSUPP };
 }
 
 /* ---- the supervisor, whose socket would admit only root ---- */

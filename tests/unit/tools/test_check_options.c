@@ -37,10 +37,6 @@ static void differences(void **state)
 		  "encrypt is 'true' in the CIB, but 'false' on a;" },
 		{ V("encrypt", "false"), OF("0.8.0", ""),
 		  "encrypt is 'false' in the CIB, but 'true' on a;" },
-		/* release 0.2 reports the lock alone */
-		{ V("recovery_lock", "/new") V("workers", "8"),
-		  "{'node':{'name':'a'},'recovery_lock':{'path':null}}",
-		  "recovery_lock is '/new' in the CIB, but '' on a;" },
 	};
 	const size_t skip = strlen(cib_rule_row(CIB_RULE_NOT_IN_FORCE)->sentence) + 2;
 

@@ -7,7 +7,6 @@
 #include <cmocka.h>
 #include <errno.h>
 #include <string.h>
-#include "lib/protocol.h"
 #include "tools/cotdb/db/restore_commit.h"
 
 /* ---- libcotdb's transactions, on one flag for each record ---- */
@@ -42,17 +41,10 @@ void cotdb_transaction_wipe(struct cotdb_transaction *t)
 
 int cotdb_transaction_commit(struct cotdb_transaction *t, struct cotdb_reply *reply)
 {
-	bool is_refused = is_wiped && noted_bytes > 64 << 20; /* as beside release 0.2 */
-
 	(void)t;
+	assert_true(is_wiped || noted_bytes <= 64 << 20);
 	is_wiped = false;
-	*reply = (struct cotdb_reply){ .status = is_refused ? CTDB_COMMIT_TOO_LARGE : 0 };
-	if (is_refused) {
-		noted = database;
-		noted_bytes = 0;
-		return -EREMOTEIO;
-	}
-	assert_in_range(noted_bytes, 0, 64 << 20); /* the daemon takes no more */
+	*reply = (struct cotdb_reply){ .status = 0 };
 	if (commits == commits_most)
 		return -ECONNRESET;
 	commits++;
@@ -207,7 +199,7 @@ static void test_wipe(void **state)
 	}
 }
 
-static void test_wipe_is_too_large(void **state)
+static void test_large_wipe_is_one_commit(void **state)
 {
 	static uint8_t key[RECORDS], value[VALUE_BYTES];
 	struct plan_step step[RECORDS];
@@ -229,7 +221,7 @@ static void test_wipe_is_too_large(void **state)
 	assert_int_equal(restore_commit(&c, &plan), 0);
 	assert_int_equal(stored(), RECORDS);
 	assert_false(database.is_partial);
-	assert_true(plan.leaves_empty);
+	assert_false(plan.leaves_empty);
 }
 
 int main(void)
@@ -239,7 +231,7 @@ int main(void)
 		cmocka_unit_test(test_parts),
 		cmocka_unit_test(test_wipe),
 		cmocka_unit_test(test_too_large_to_wipe),
-		cmocka_unit_test(test_wipe_is_too_large),
+		cmocka_unit_test(test_large_wipe_is_one_commit),
 		cmocka_unit_test(test_large_file),
 	};
 

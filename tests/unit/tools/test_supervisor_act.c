@@ -86,10 +86,6 @@ static void play(const char *const *answers, int ready)
 		if (n <= 0 || answers[0] == NULL)
 			_exit(0);
 		request[n] = '\0';
-		if (strstr(request, "--workers=2") != NULL) { /* as release 0.2 with any reload */
-			(void)close(fd);
-			continue;
-		}
 		(void)snprintf(answer, sizeof(answer), answers[0], (int)getpid());
 		if (strncmp(request, "wait", 4) == 0)
 			(void)usleep(20000); /* a real one waits longer */
@@ -136,9 +132,9 @@ static void end_player(pid_t pid)
 
 static void reload_tells_what_came_of_it(void **state)
 {
-	const char *const answers[] = { ACTIVE, "{\"state\":\"active\",\"refusal\":\"no\"}", ACTIVE,
-					NULL, NULL };
-	char right[] = "--log_level=info", wrong[] = "--log_level=a\nb", old[] = "--workers=2";
+	const char *const answers[] = { ACTIVE, "{\"state\":\"active\",\"refusal\":\"no\"}", NULL,
+					NULL };
+	char right[] = "--log_level=info", wrong[] = "--log_level=a\nb";
 	pid_t pid = start_player(answers);
 
 	(void)state;
@@ -146,7 +142,6 @@ static void reload_tells_what_came_of_it(void **state)
 	assert_int_equal(act("reload", 5000, NULL, (char *[]){ right, NULL }), OCF_SUCCESS);
 	assert_int_equal(act("reload", 5000, NULL, (char *[]){ right, NULL }), OCF_ERR_CONFIGURED);
 	assert_string_equal(said, "no");
-	assert_int_equal(act("reload", 5000, NULL, (char *[]){ old, NULL }), OCF_ERR_UNIMPLEMENTED);
 	end_player(pid);
 	assert_int_equal(act("reload", 5000, NULL, NULL), OCF_NOT_RUNNING);
 }
@@ -196,19 +191,20 @@ static void monitor_passes_ordinary_waits(void **state)
 		const char *answer[3];
 		int code;
 	} cases[] = {
-		{ { SINCE("first-start", "86400000") }, OCF_SUCCESS },
-		{ { SINCE("cold-start", "86400000") }, OCF_SUCCESS },
-		{ { SINCE("ring-changing", "10") }, OCF_SUCCESS },
-		{ { SINCE("fencing-pending", "59999") }, OCF_SUCCESS },
-		{ { SINCE("fencing-pending", "60000") }, OCF_DEGRADED },
+		{ { WAITING("first-start", "86400000") }, OCF_SUCCESS },
+		{ { WAITING("cold-start", "86400000") }, OCF_SUCCESS },
+		{ { WAITING("ring-changing", "10") }, OCF_SUCCESS },
+		{ { WAITING("fencing-pending", "59999") }, OCF_SUCCESS },
+		{ { WAITING("fencing-pending", "60000") }, OCF_DEGRADED },
 		{ { WAITING("ring-changing", "59999") }, OCF_SUCCESS },
 		{ { WAITING("ring-changing", "60000") }, OCF_DEGRADED },
 		{ { WAITING("cold-start", "60000") }, OCF_SUCCESS },
-		{ { SINCE("fencing-failed", "0") }, OCF_DEGRADED },
-		{ { SINCE("engine-restarting", "0") }, OCF_DEGRADED },
-		{ { SINCE("no-space", "0") }, OCF_DEGRADED },
-		{ { SINCE("of-a-later-release", "0") }, OCF_DEGRADED },
-		{ { STARTING }, OCF_DEGRADED }, /* for an unknown time */
+		{ { WAITING("fencing-failed", "0") }, OCF_DEGRADED },
+		{ { WAITING("engine-restarting", "0") }, OCF_DEGRADED },
+		{ { WAITING("no-space", "0") }, OCF_DEGRADED },
+		{ { WAITING("of-a-later-release", "0") }, OCF_DEGRADED },
+		{ { SINCE("ring-changing", "10") }, OCF_DEGRADED }, /* for an unknown time */
+		{ { STARTING }, OCF_DEGRADED },
 		{ { ANSWER("failed", "retire-failed", "true", "1") }, OCF_ERR_GENERIC },
 	};
 

@@ -134,10 +134,6 @@ static int loss_check(struct tool *t, json *status, json *loss)
 	const char *what =
 	    is_forgetting(t) ? "has an accepted loss" : "is waiting for a newer version";
 
-	if (field(status, "floors") == NULL)
-		return tool_fail(
-		    t, TOOL_EXIT_FAILED,
-		    "the running daemon is an older release, which lacks this command");
 	if (is_start && t->operands.n > 0)
 		return tool_fail(t, TOOL_EXIT_FAILED,
 				 "a start can be forced only for all databases: name none");

@@ -39,7 +39,7 @@ static void print_silent(struct json_object *status, FILE *out)
 		if (is_silent(node))
 			print_line(out,
 				   "%s does not report its addresses: its daemon has only just "
-				   "started, or is release 0.1.",
+				   "started.",
 				   field_text(node, "name", "?"));
 	}
 }

@@ -6,8 +6,8 @@
  * else commits between them. The first part has a record that says that the database is partial (CONTENT_PARTIAL), the
  * last one deletes it: an interruption leaves a database that is marked as partial, and the next restore completes it.
  *
- * A wipe may be too large for the cluster: beside release 0.1 or 0.2, a commit has at most 64 MiB. Then only the changes
- * are stored, without the wipe. Empty records do less harm than a database that lacks most mappings for a while.
+ * A wipe may be too large for one commit. Then only the changes are stored, without the wipe. Empty records do less harm
+ * than a database that lacks most mappings for a while.
  */
 #include "restore_commit.h"
 
@@ -121,19 +121,9 @@ static void plan_keep_empty(struct plan *p)
 
 int restore_commit(struct restore_commit *c, struct plan *p)
 {
-	const bool was_partial = c->is_partial;
-	int rc;
-
 	/* After an interrupted wipe, only a restore of all records could finish the job */
 	if (p->wipes && !c->makes_whole && steps_bytes(p) > RESTORE_WIPE_BYTES)
 		plan_keep_empty(p);
-	rc = steps_commit(c, p);
-	/* Only a commit that the daemon has refused leaves the transaction empty, and without its wipe */
-	if (rc != -EREMOTEIO || c->reply.status != CTDB_COMMIT_TOO_LARGE || !p->wipes ||
-	    c->done > 0 || steps_bytes(p) <= RESTORE_COMMIT_BYTES)
-		return rc;
-	plan_keep_empty(p);
-	c->is_partial = was_partial;
 	return steps_commit(c, p);
 }
 

@@ -25,7 +25,7 @@ struct restore_commit {
 int restore_commit(struct restore_commit *c, struct plan *p);
 
 /* More bytes of records than this go in parts */
-#define RESTORE_COMMIT_BYTES (60U << 20) /* releases 0.1 and 0.2 take 64 MiB */
+#define RESTORE_COMMIT_BYTES (60U << 20)
 /* The same limit for a plan that wipes, because between its parts Samba would miss records that do not even change */
 #define RESTORE_WIPE_BYTES (250U << 20)
 

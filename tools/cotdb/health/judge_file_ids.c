@@ -49,44 +49,6 @@ static void conflict_report(struct judge *j, const struct node *n, const char *s
 	free(change);
 }
 
-/* Release 0.4 does not compare its shares, but what it publishes shows those of one directory. A directory's id is
- * unique within a mount; that of a path with a variable is its parent's. */
-static void twins_judge(struct judge *j, const struct node *n)
-{
-	json *by_directory = json_object_new_object();
-	const char *one = NULL, *twin = NULL;
-	size_t pairs = 0;
-
-	FOR_EACH_IN (group, field(n->serving, "shares")) {
-		const char *id = field_text(group, "device_id", NULL);
-
-		if (id == NULL || field_is(group, "why", "parent-only"))
-			continue;
-		FOR_EACH_MEMBER (share, field(group, "names")) {
-			const char *directory = json_object_get_string(lh_entry_v(share));
-			char *key =
-			    text_format("%s %s", directory != NULL ? directory : member_name(share),
-					field_text(group, "mount", ""));
-			json *first;
-
-			if (!json_object_object_get_ex(by_directory, key, &first)) {
-				first = add_list(by_directory, key);
-				json_object_array_add(first, json_object_new_string(id));
-				json_object_array_add(first,
-						      json_object_new_string(member_name(share)));
-			} else if (texts_differ(id, json_object_get_string(list_at(first, 0))) &&
-				   pairs++ == 0) {
-				one = json_object_get_string(list_at(first, 1));
-				twin = member_name(share);
-			}
-			free(key);
-		}
-	}
-	if (pairs > 0)
-		conflict_report(j, n, one, twin, "settings", pairs > 1);
-	json_object_put(by_directory);
-}
-
 static void conflicts_judge(struct judge *j, const struct node *n)
 {
 	json *ids = field(n->serving, "file_ids");
@@ -192,8 +154,6 @@ static void change_judge(struct judge *j, const struct node *n)
 void judge_file_ids(struct judge *j)
 {
 	FOR_EACH_NODE (n, j) {
-		if (n->is_tested && field(n->serving, "file_ids") == NULL)
-			twins_judge(j, n);
 		if (n->is_tested)
 			change_judge(j, n);
 		if (!n->has_file_ids)

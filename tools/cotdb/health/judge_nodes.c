@@ -39,7 +39,7 @@ static bool pacemaker_may_know(const struct judge *j, json *seen)
 	       field_find(j->facts, "pacemaker.nodes", "pnn", pnn) != NULL;
 }
 
-/* Takes the veto from any status, because nodes without Pacemaker, or of an older release, report none */
+/* Takes the veto from any status, because nodes without Pacemaker report none */
 static json *veto_of(const struct judge *j, json *seen)
 {
 	const char *pnn = field_text(seen, "pnn", "");

@@ -63,7 +63,7 @@ bool node_has_address(const struct node *n, json *address)
 	       field_number(address, "also_on.pnn", UINT64_MAX) == n->pnn;
 }
 
-/* Whether an address that no node reports is on none: release 0.1 reports none at all */
+/* Whether an address that no node reports is on none: a node that has just started reports none yet */
 static bool addresses_are_known(const struct judge *j)
 {
 	FOR_EACH_NODE (n, j) {

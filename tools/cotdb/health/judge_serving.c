@@ -53,10 +53,6 @@ static bool publishes(struct judge *j, const struct node *n)
 {
 	uint64_t age_ms = field_number(n->serving, "age_ms", UINT64_MAX);
 
-	if (field_bool(n->serving, "is_refused", false)) {
-		problem_add(j, PROBLEM_NODE_UNTESTED, (struct instance){ .node = n->name });
-		return false;
-	}
 	if (n->is_recent)
 		return true;
 	j->is_pending |= n->serving != NULL && (age_ms == UINT64_MAX || age_ms < RETEST_MS);
@@ -254,10 +250,8 @@ void judge_serving(struct judge *j)
 		if (!tests_shares(j, n))
 			continue;
 		n->has_accounts = task_judge(j, n, field(n->serving, "accounts"), "the users");
-		n->has_file_ids = field(n->serving, "file_ids") != NULL &&
-				  task_judge(j, n, field(n->serving, "file_ids"), "the file ids");
+		n->has_file_ids = task_judge(j, n, field(n->serving, "file_ids"), "the file ids");
 		n->has_directories =
-		    field(n->serving, "directories") != NULL &&
 		    task_judge(j, n, field(n->serving, "directories"), "the directories");
 		if (field(n->serving, "keytab") != NULL)
 			(void)task_judge(j, n, field(n->serving, "keytab"), "the keytab");

@@ -2,8 +2,8 @@
 /*
  * judge_streams.c: whether the nodes give a named stream the same id (share_hashes_device() says why they may not).
  *
- * Each share is compared with the first node that reports a device for it; an older release reports none. Nodes that
- * disagree on the directory or on the ids of plain files are not compared, because judge_agreement.c reports that.
+ * Each share is compared with the first node that reports a device for it. Nodes that disagree on the directory or on
+ * the ids of plain files are not compared, because judge_agreement.c reports that.
  */
 #include "config.h"
 #include "judge.h"

@@ -201,22 +201,17 @@ static int record_compare(const void *a, const void *b)
 
 void hot_sample(struct top *t, unsigned int wait_ms)
 {
-	json *asked = json_object_new_object(), *nodes = add_list(asked, "nodes");
 	json *records = json_object_new_array();
 	struct node_answers a;
 	uint64_t deadline_ms;
 
-	/* An older node would log each refusal */
-	for (size_t i = 0; i < t->now.nodes.n; i++)
-		if (status_has_details(t->now.nodes.of[i].answer))
-			json_object_array_add(nodes, json_object_get(t->now.nodes.of[i].node));
-	ask_nodes(t->h, asked, &(struct cotdb_control){ .opcode = COTDB_CONTROL_HOT_RECORDS },
+	ask_nodes(t->h, t->now.status,
+		  &(struct cotdb_control){ .opcode = COTDB_CONTROL_HOT_RECORDS },
 		  monotonic_ms() + wait_ms, &a);
 	for (size_t i = 0; i < a.n; i++)
 		FOR_EACH_IN (one, field(a.of[i].answer, "records"))
 			record_merge(t, records, &a.of[i], one);
 	node_answers_free(&a);
-	json_object_put(asked);
 
 	json_object_array_sort(records, record_compare);
 	if (json_object_array_length(records) > RECORDS_MAX)

@@ -148,8 +148,6 @@ static void node_add(const struct top *t, json *to, const struct node_answer *no
 		load_merge(&total[database_place(t->now.status, db, i)], &l);
 		load_merge(&all, &l);
 	}
-	if (!status_has_details(now))
-		all = load_between(field(before, "records"), field(now, "records"));
 	load_add(to, &all, ms);
 }
 

@@ -64,11 +64,6 @@ json *database_find(json *status, const char *member, const char *text)
 	return NULL;
 }
 
-bool status_has_details(json *status)
-{
-	return field(status, "store.lock_wait_duration") != NULL;
-}
-
 static void sample_free(struct sample *s)
 {
 	node_answers_free(&s->nodes);
@@ -119,13 +114,8 @@ bool top_is_busy(const struct top *t)
 	return is_busy;
 }
 
-static void node_report(const struct node_answer *node, json *waits, json *notes)
+static void node_report(const struct node_answer *node, json *waits)
 {
-	if (node->answer != NULL && !status_has_details(node->answer))
-		list_add_text(notes,
-			      "%s runs an older cotdb, which reports no hot records, latencies or "
-			      "rates by database.",
-			      node->name);
 	FOR_EACH_IN (wait, field(node->answer, "waiting.list")) {
 		if (!json_object_is_type(wait, json_type_object))
 			continue;
@@ -144,7 +134,7 @@ json *top_report(struct top *t)
 	rates_report(t, to);
 	notes = add_list(to, "notes");
 	for (size_t i = 0; i < t->now.nodes.n; i++)
-		node_report(&t->now.nodes.of[i], waits, notes);
+		node_report(&t->now.nodes.of[i], waits);
 	locks_report(t, waits, notes);
 	names_report(t, notes);
 	return to;

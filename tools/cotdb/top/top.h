@@ -71,8 +71,6 @@ json *top_report(struct top *t);
 void top_free(struct top *t);
 /* The element of "databases" in a status whose member has that text; NULL: there is none */
 json *database_find(json *status, const char *member, const char *text);
-/* Whether a status is of a release that counts by database, and knows hot records */
-bool status_has_details(json *status);
 
 /* ---- rates.c ---- */
 
