@@ -28,7 +28,6 @@ cotdb_setup_SOURCES = \
 	tools/setup/registry_continuous.c \
 	tools/setup/registry_global.c \
 	tools/setup/registry_kinds.c \
-	tools/setup/registry_mounts.c \
 	tools/setup/registry_shares.c \
 	tools/setup/registry_write.c \
 	tools/setup/registry_write_through.c \

@@ -165,8 +165,8 @@ static int samba_configure(struct setup *s)
 	    (code = registry_write_shares(s)) != 0 ||
 	    (is_new &&
 	     ((code = takeover_prove_live(s)) != 0 || (code = accounts_check_live(s)) != 0)) ||
-	    (code = sid_record(s)) != 0 || (code = mount_lists_end(s)) != 0 ||
-	    (code = winbindd_set(s)) != 0 || (code = smbd_reload(s)) != 0)
+	    (code = sid_record(s)) != 0 || (code = winbindd_set(s)) != 0 ||
+	    (code = smbd_reload(s)) != 0)
 		return code;
 	return (code = pacemaker_release(s)) != 0 ? code : undo_server_forget(s);
 }

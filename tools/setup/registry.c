@@ -347,7 +347,6 @@ void registry_plan(struct setup *s)
 	closing = closing_find(s, &changes);
 	closing_plan(s, &closing);
 	closing_free(&closing);
-	mount_lists_plan(s);
 	sid_plan(s);
 	if (s->takeover.is_conf_usable && (changes.n > 0 || s->registry.text == NULL))
 		takeover_try(s);

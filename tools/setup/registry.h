@@ -61,8 +61,6 @@ void registry_kept_add(struct setup *s, struct texts *shares, const char *text);
 void global_compare(struct setup *s, unsigned int parts, struct registry_changes *changes);
 /* changes may have one for [global] already */
 void shares_compare(struct setup *s, struct registry_changes *changes);
-void mount_lists_compare(struct setup *s, struct registry_changes *changes);
-void mount_lists_plan(struct setup *s);
 /* For these three, conf has the shares that changes adds, too */
 void kinds_compare(struct setup *s, const struct smb_conf *conf, struct registry_changes *changes);
 void write_through_compare(struct setup *s, const struct smb_conf *conf,

@@ -226,7 +226,6 @@ void shares_compare(struct setup *s, struct registry_changes *changes)
 		abort();
 	closing_disregard(&now);
 	index = samba_index_make(&now);
-	mount_lists_compare(s, changes);
 	for (const struct setup_share *share = s->share; share < s->share + s->n_shares; share++) {
 		size_t section = samba_index_find(&index, share->name);
 

@@ -176,10 +176,9 @@ struct setup {
 	bool adds_resources, makes_lock_directory;
 	bool writes_conf; /* smb.conf of this node */
 	bool is_joining, sets_winbindd, restarts_smbd, turns_off_multichannel;
-	bool changes_shares; /* that exist; known only once they are written */
-	bool deletes_mount_lists, keeps_mount_lists; /* those of release 0.5 */
-	char *password;				     /* for the join; NULL: it is in a file */
-	char *authentication_copy;		     /* the path at which net reads that file */
+	bool changes_shares;	   /* that exist; known only once they are written */
+	char *password;		   /* for the join; NULL: it is in a file */
+	char *authentication_copy; /* the path at which net reads that file */
 	struct domain_dns dns;
 	char *dns_realm, *dns_hostname;
 	bool adopts_dns_name;
@@ -360,8 +359,6 @@ int failures_clear(struct setup *s);
 /* unfinished.c */
 void unfinished_find(struct setup *s);
 bool unfinished_is_continued(const struct setup *s);
-/* Sets a cluster property in setup's own set */
-int property_set(struct setup *s, const char *name, const char *value);
 int unfinished_begin(struct setup *s);
 int unfinished_end(struct setup *s);
 
@@ -386,10 +383,6 @@ int registry_write_global(struct setup *s, enum global_part part);
 int registry_write_shares(struct setup *s);
 /* That value of "veto files" with one more name; the caller's to free() */
 char *registry_veto_add(const char *list, const char *name);
-
-/* registry_mounts.c */
-/* When the registry is complete: records that no list of release 0.5 is left, if that is so */
-int mount_lists_end(struct setup *s);
 
 /* share_close.c: makes conf show the shares that setup has closed as they will be when they are open again */
 void closing_disregard(struct smb_conf *conf);

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * unfinished.c: from its first change to its last, a run keeps its command in a cluster property, for `cotdb health`.
- * The next run does not go by it, but by what it finds. Setup's properties have a set of their own, which release 0.5
- * deletes as a whole at the end of a run.
+ * The next run does not go by it, but by what it finds. The property has a set of its own.
  */
 #include "config.h"
 #include "setup.h"
@@ -12,6 +11,7 @@
 #define PROPERTY      "cotdb-setup-unfinished"
 #define SET	      "cotdb-setup"
 #define SET_PATH      "/cib/configuration/crm_config/cluster_property_set[@id='" SET "']"
+#define OTHERS	      "nvpair[@name!='" PROPERTY "']"
 #define COMMAND_BYTES 400
 
 static const char *command_noted(const struct setup *s)
@@ -58,26 +58,30 @@ void unfinished_find(struct setup *s)
 	free(own);
 }
 
-int property_set(struct setup *s, const char *name, const char *value)
+static int command_note(struct setup *s, const char *command)
 {
 	return command_change(s,
 			      WORDS("crm_attribute", "--type", "crm_config", "--set-name", SET,
-				    "--name", name, "--update", value),
+				    "--name", PROPERTY, "--update", command),
 			      NULL);
 }
 
 int unfinished_begin(struct setup *s)
 {
 	char *command = command_own(s);
-	int code = is_same(command_noted(s), command) ? 0 : property_set(s, PROPERTY, command);
+	int code = is_same(command_noted(s), command) ? 0 : command_note(s, command);
 
 	free(command);
 	return code;
 }
 
+/* Releases 0.6 and 0.7 have put cotdb-setup-mount-lists into the set. Without it, their setup would take an admin's
+ * "fileid:mntdir allow" for one of release 0.5, and delete it. */
 int unfinished_end(struct setup *s)
 {
-	const char *xpath = s->is_undo ? SET_PATH : SET_PATH "/nvpair[@name='" PROPERTY "']";
+	const char *xpath = s->is_undo ? SET_PATH
+				       : SET_PATH "[not(" OTHERS ")] | " SET_PATH "[" OTHERS
+						  "]/nvpair[@name='" PROPERTY "']";
 
 	return command_change(s, WORDS("cibadmin", "--delete-all", "--force", "--xpath", xpath),
 			      NULL);

@@ -99,7 +99,7 @@ def test_lists(cluster):
     mount(c, "other", OTHER)
     c.sh(1, f"{share_add('other', OTHER, 'writeable=y')}; net conf setparm projects {LIST} /clusterfs")
     done = answer(c, 1, "cotdb setup --yes")
-    assert not done["changed"] and done["kept"] == ["registry: [projects] fileid:mntdir allow = /clusterfs"]
+    assert not done["changed"] and c.sh(1, f"net conf getparm projects {LIST}").strip() == "/clusterfs"
     assert lock_holds(c, "other")
     with hung_mount(c):
         assert works(c, f"//{c.address(1)}/projects -c ls") and works(c, f"-L {c.address(1)}")
