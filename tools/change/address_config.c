@@ -14,8 +14,7 @@
 #include "tools/common/address_agent.h"
 #include "tools/common/service_address.h"
 
-#define STICKINESS_LEAST 100	/* less would not outweigh the scores that spread the addresses */
-#define OLD_APART_SCORE	 "-100" /* of release 0.4; its sum outweighs the stickiness */
+#define STICKINESS_LEAST 100 /* less would not outweigh the scores that spread the addresses */
 
 struct insertion {
 	const struct cluster_state *state;
@@ -54,6 +53,32 @@ struct layout_address address_describe(const struct cib_primitive *p)
 		 service_address_place(one.of, NULL, error))
 		a.prefix = one.of->prefix;
 	return a;
+}
+
+/* ---- the layout of release 0.4, which only setup converts ---- */
+
+bool constraint_has_old_pattern(const xmlNode *constraint)
+{
+	const char *pattern = attr_of(constraint, "rsc-pattern");
+
+	return pattern != nullptr && (is_same(pattern, LAYOUT_OLD_PATTERN) ||
+				      strstr(pattern, "|p_ip[0-9]+)$") != nullptr);
+}
+
+/* Whatever setup has left when it set the mark is the admin's */
+const char *addresses_old_constraint(const struct cib *cib, const struct cib_primitive *smbd)
+{
+	const xmlNode *all = edit_section(cib->doc, "constraints");
+
+	if (cib_is_true(cib_meta(cib, smbd, LAYOUT_MARK).text, false))
+		return nullptr;
+	FOR_EACH_CHILD (n, all, nullptr)
+		if (constraint_has_old_pattern(n) ||
+		    (attr_is(n, "id", LAYOUT_IPS_APART) &&
+		     cib_score(attr_of(n, "score")) == LAYOUT_OLD_APART_SCORE &&
+		     child_named(all, nullptr, LAYOUT_IPS_PLACE) != nullptr))
+			return attr_of(n, "id");
+	return nullptr;
 }
 
 /* ---- bans ---- */
@@ -100,7 +125,6 @@ static const char *alternative_find(const char *pattern, const char *alternative
 	return NULL;
 }
 
-/* The bans of release 0.4 already match every id that a new address can get. */
 static void bans_extend(xmlNode *const *bans, size_t n, const char *id)
 {
 	char *alternative = alternative_of(id);
@@ -108,8 +132,7 @@ static void bans_extend(xmlNode *const *bans, size_t n, const char *id)
 	for (size_t i = 0; i < n; i++) {
 		const char *pattern = attr_of(bans[i], "rsc-pattern");
 
-		if (strstr(pattern, "|p_ip[0-9]+") == NULL &&
-		    alternative_find(pattern, alternative) == NULL)
+		if (alternative_find(pattern, alternative) == NULL)
 			pattern_splice(bans[i], strrchr(pattern, ')'), 0, alternative);
 	}
 	free(alternative);
@@ -310,8 +333,7 @@ static void aparts_renew(struct insertion *in)
 		next = next_of(n->next, NULL);
 		if (!is_apart(n))
 			continue;
-		if (!has_any && attr_of(n, "score") != NULL &&
-		    !is_same(attr_of(n, "score"), OLD_APART_SCORE))
+		if (!has_any && attr_of(n, "score") != NULL)
 			score = text_copy(attr_of(n, "score"));
 		has_any = true;
 		if (layout_find(&in->plan, attr_of(n, "id")) == NULL) {
@@ -396,26 +418,6 @@ static xmlDoc *events_merge(const struct cib *cib, xmlDoc *doc, json *steps)
 	return doc;
 }
 
-/* The rule of release 0.4 that says the same, or NULL */
-static const xmlNode *old_rule_of(const struct insertion *in, const struct layout_object *rule)
-{
-	if (strncmp(rule->attribute, CIB_SMBD_ATTRIBUTE, strlen(CIB_SMBD_ATTRIBUTE)) != 0)
-		return child_named(in->constraints, NULL, LAYOUT_OLD_LINK);
-	return cib_score(rule->score) > 0 ? child_named(in->constraints, NULL, LAYOUT_OLD_SERVED)
-					  : NULL;
-}
-
-/* Whether a location rule of the plan is for a new address, and no rule of release 0.4 covers that. Pacemaker does not
- * match a pattern against the members of a group. */
-static bool is_rule_needed(const struct insertion *in, const struct layout_object *rule,
-			   const xmlNode *old)
-{
-	if (is_old(in, rule->members[0]))
-		return false;
-	return old == NULL || in->spec.is_active_passive ||
-	       !is_same(attr_of(old, "rsc-pattern"), LAYOUT_IPS_PATTERN);
-}
-
 static void objects_keep(struct insertion *in, bool is_short)
 {
 	in->kept.object = allocated(calloc(in->plan.n + 1, sizeof(struct layout_object *)));
@@ -424,7 +426,7 @@ static void objects_keep(struct insertion *in, bool is_short)
 		bool is_needed = true;
 
 		if (o->kind == LAYOUT_LOCATION)
-			is_needed = is_rule_needed(in, o, old_rule_of(in, o));
+			is_needed = !is_old(in, o->members[0]);
 		else if (o->kind == LAYOUT_APART)
 			is_needed = !is_short;
 		else if (is_same(o->id, LAYOUT_IPS_ORDER) || is_same(o->id, LAYOUT_IPS_PLACE))

@@ -10,6 +10,10 @@
 
 /* Describes an address that exists, with its subnet as far as that is known. The CIB lends the texts. */
 struct layout_address address_describe(const struct cib_primitive *p);
+/* Whether the constraint has release 0.4's pattern, which matches any resource that is named like an address */
+bool constraint_has_old_pattern(const xmlNode *constraint);
+/* The id of a constraint of release 0.4 that addresses_insert() would misread, or NULL. The CIB lends it. */
+const char *addresses_old_constraint(const struct cib *cib, const struct cib_primitive *smbd);
 /* Returns a copy of the CIB with the new addresses, which the caller frees. */
 xmlDoc *addresses_insert(const struct cluster_state *state, const struct cib_primitive *smbd,
 			 json *steps);

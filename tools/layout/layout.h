@@ -45,11 +45,9 @@
 /* A meta attribute, "true" on the primitives of cotdb, smbd and the addresses that cotdb has configured */
 #define LAYOUT_MARK "cotdb-managed"
 
-/* Up to release 0.4, two rules with a pattern stand for each address's own. That release's `addresses add` relies on
- * the pattern when it finds these ids, so they must not be used for anything else. */
-#define LAYOUT_IPS_PATTERN "^p_ip[0-9]+$"
-#define LAYOUT_OLD_SERVED  "l_served_ips"
-#define LAYOUT_OLD_LINK	   "l_link_ips"
+/* What the layout of release 0.4 is known by (tools/setup/old_layout.c) */
+#define LAYOUT_OLD_PATTERN     "^p_ip[0-9]+$"
+#define LAYOUT_OLD_APART_SCORE (-100)
 
 /* Values that `cotdb check` proposes too. Times are in seconds. */
 #define LAYOUT_START_S		 60

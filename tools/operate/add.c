@@ -180,6 +180,7 @@ int addresses_add(struct operation *o)
 	json *steps = add_list(o->report, "addresses");
 	char why[WHY_SIZE];
 	struct transition f;
+	const char *old;
 	xmlDoc *after;
 	int code;
 
@@ -194,6 +195,13 @@ int addresses_add(struct operation *o)
 		    "smbd is not a resource of Pacemaker, so no address can follow it");
 	if ((code = addresses_check(o, &all)) != 0 || all.n == 0)
 		return code;
+	if ((old = addresses_old_constraint(o->state.cib, smbd_find(o->state.cib))) != nullptr)
+		return tool_fail(o->t, TOOL_EXIT_FAILED,
+				 "the constraint %s is in the form of release 0.4; run cotdb setup "
+				 "first, or, if "
+				 "setup has not made this cluster, replace it as the example "
+				 "cotdb.crm or cotdb.pcs shows",
+				 old);
 	steps_add(o, &all, steps);
 	after = addresses_insert(&o->state, smbd_find(o->state.cib), steps);
 	after = emptied_rules_extend(after, o->state.cib);

@@ -6,6 +6,26 @@
 #include "setup.h"
 #include "tools/change/edit.h"
 
+/* What constraints.c reads of one */
+struct constraint {
+	xmlNode *xml; /* NULL: it has been deleted */
+	const char *id;
+	char *topic;	       /* its kind, and whether it attracts or repels */
+	char *options;	       /* all else that it says, without ids */
+	const char *attribute; /* of its rule; it may have the id of a resource in it */
+	const char *action;    /* of an order */
+	long score;
+	struct texts resources;
+	/* What the others start after, stop before, or are placed with; NULL: none */
+	const char *base;
+	bool is_matched;
+};
+
+struct constraints {
+	struct constraint *of;
+	size_t n;
+};
+
 /* pacemaker.c: pacemaker_change(), with an exit code */
 int pacemaker_apply(struct setup *s, xmlDoc *before, xmlDoc *after);
 
@@ -21,8 +41,6 @@ void constraints_compare(struct setup *s, struct layout_plan *wanted);
 void constraint_resources(xmlDoc *doc, const xmlNode *constraint, struct texts *ids);
 /* The resource that the others start after, or are placed with; NULL: there is none */
 const char *constraint_base(const xmlNode *constraint);
-/* Whether the constraint has release 0.4's pattern, which matches any resource that is named like an address */
-bool constraint_has_old_pattern(const xmlNode *constraint);
 
 /* failures.c: takes the failures that this run will clear out of that copy of the CIB */
 void failures_forget(struct setup *s, xmlDoc *doc);

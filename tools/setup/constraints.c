@@ -5,34 +5,16 @@
  *
  *   - One with the wanted options and resources is the wanted one, whatever its id.
  *   - One with the wanted id and options, and no foreign resource, is outdated: crmsh and pcs take a deleted resource
- *     out of its sets. It is written again. So is the start order of earlier releases.
+ *     out of its sets. It is written again. So is one of an earlier release (old_layout.c).
  *   - One with other options, or with foreign resources, is the admin's version of the wanted one, and stays.
  */
 #include "config.h"
-#include "compare.h"
+#include "old_layout.h"
 
 #include <stdlib.h>
 #include "lib/cib/cib_graph.h"
 #include "lib/cib/link_attribute.h"
-
-#define OLD_APART_SCORE (-100)
-
-struct constraint {
-	xmlNode *xml; /* NULL: it has been deleted */
-	const char *id;
-	char *topic;	       /* its kind, and whether it attracts or repels */
-	char *options;	       /* all else that it says, without ids */
-	const char *attribute; /* of its rule; it may have the id of a resource in it */
-	struct texts resources;
-	/* What the others start after, stop before, or are placed with; NULL: none */
-	const char *base;
-	bool is_matched;
-};
-
-struct constraints {
-	struct constraint *of;
-	size_t n;
-};
+#include "tools/change/address_config.h"
 
 struct comparison {
 	struct setup *s;
@@ -43,14 +25,6 @@ struct comparison {
 };
 
 static const char *const resource_attributes[] = { "rsc", "with-rsc", "first", "then" };
-
-bool constraint_has_old_pattern(const xmlNode *constraint)
-{
-	const char *pattern = attr_of(constraint, "rsc-pattern");
-
-	return pattern != NULL && (strcmp(pattern, LAYOUT_IPS_PATTERN) == 0 ||
-				   strstr(pattern, "|p_ip[0-9]+)$") != NULL);
-}
 
 void constraint_resources(xmlDoc *doc, const xmlNode *constraint, struct texts *ids)
 {
@@ -115,7 +89,8 @@ static struct constraint constraint_read(xmlDoc *resources, xmlNode *n)
 {
 	xmlNode *rule = child_of(n, "rule"), *expression = child_of(rule, NULL);
 	struct constraint c = { n, attr_or(n, "id", ""),
-				.attribute = attr_or(expression, "attribute", "") };
+				.attribute = attr_or(expression, "attribute", ""),
+				.action = action_of(n), .score = score_of(n) };
 
 	c.topic = text_format("%s %d %s %s", (const char *)n->name, score_of(n) < 0,
 			      attribute_stem(c.attribute), attr_or(expression, "value", ""));
@@ -170,7 +145,7 @@ static size_t common_count(const struct constraint *c, const struct texts *ids)
 	return n;
 }
 
-/* wanted may be NULL. What release 0.4's pattern has matched by accident does not count. */
+/* wanted may be NULL */
 static bool has_foreign_resource(const struct comparison *cmp, const struct constraint *c,
 				 const struct constraint *wanted)
 {
@@ -179,39 +154,10 @@ static bool has_foreign_resource(const struct comparison *cmp, const struct cons
 
 		if (!texts_have(&cmp->own, id) &&
 		    (wanted == NULL || !texts_have(&wanted->resources, id)) &&
-		    !(constraint_has_old_pattern(c->xml) &&
-		      cib_pattern_matches(LAYOUT_IPS_PATTERN, id)))
+		    !old_layout_matches_name(c, id))
 			return true;
 	}
 	return false;
-}
-
-/* Whether release 0.4 has made the constraint, and today's layout has other constraints in its place */
-static bool is_obsolete(const struct comparison *cmp, const struct constraint *c,
-			const struct constraints *wanted)
-{
-	const bool is_apart =
-	    is_element(c->xml, "rsc_colocation") && score_of(c->xml) == OLD_APART_SCORE;
-
-	if (cmp->s->owned.has_marks || cmp->s->stage == SETUP_NEW ||
-	    !(is_apart || is_same(attr_of(c->xml, "rsc-pattern"), LAYOUT_IPS_PATTERN)) ||
-	    has_foreign_resource(cmp, c, NULL))
-		return false;
-	for (const struct constraint *w = wanted->of; w < wanted->of + wanted->n; w++)
-		if (is_apart ? is_element(w->xml, "rsc_colocation")
-			     : strcmp(w->options, c->options) == 0)
-			return true;
-	return false;
-}
-
-/* Whether it is the order of the releases up to 0.5, which starts the addresses after smbd, and w replaces it */
-static bool is_start_order(const struct constraint *c, const struct constraint *w)
-{
-	return strcmp(w->id, LAYOUT_IPS_ORDER) == 0 && is_element(c->xml, "rsc_order") &&
-	       is_same(attr_of(c->xml, "kind"), "Optional") &&
-	       is_same(attr_or(c->xml, "symmetrical", "true"), "true") &&
-	       is_same(action_of(c->xml), "start") && is_same(c->base, w->base) &&
-	       common_count(c, &w->resources) == c->resources.n;
 }
 
 static void obsolete_delete(struct comparison *cmp, const struct constraints *wanted)
@@ -219,7 +165,8 @@ static void obsolete_delete(struct comparison *cmp, const struct constraints *wa
 	for (size_t i = 0; i < cmp->existing.n; i++) {
 		struct constraint *c = &cmp->existing.of[i];
 
-		if (!is_obsolete(cmp, c, wanted))
+		if (!old_layout_is_obsolete(cmp->s, c, wanted) ||
+		    has_foreign_resource(cmp, c, nullptr))
 			continue;
 		texts_add(&cmp->deleted, "%s", c->id);
 		edit_delete(c->xml);
@@ -268,7 +215,7 @@ static bool similar_match(struct comparison *cmp, const struct constraint *w,
 							: strcmp(c->id, w->id) == 0);
 		if (!is_namesake && n_common < w->resources.n)
 			continue;
-		if (is_start_order(c, w) ||
+		if ((old_layout_is_start_order(c, w) && n_common == c->resources.n) ||
 		    (is_namesake && has_same_options(c, w) && !has_foreign_resource(cmp, c, w))) {
 			c->is_matched = true;
 			object_write(cmp, o, text_copy(c->id), &cmp->updated);

@@ -19,6 +19,7 @@ cotdb_setup_SOURCES = \
 	tools/setup/old_files.c \
 	tools/setup/old_files.def \
 	tools/setup/old_files.h \
+	tools/setup/old_layout.c tools/setup/old_layout.h \
 	tools/setup/old_server.c \
 	tools/setup/owned.c \
 	tools/setup/pacemaker.c \

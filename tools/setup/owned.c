@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * owned.c: which resources belong to the file server. They have the meta attribute LAYOUT_MARK, whatever their names.
- *
- * Release 0.4 has set no marks. Its cluster is recognised by this node's smb.conf, and an address in it by both its
- * name and its tie to smbd.
  */
 #include "config.h"
-#include "compare.h"
+#include "old_layout.h"
 
 #include <stdlib.h>
 
@@ -62,9 +59,7 @@ void owned_find(const struct cib *cib, struct setup_owned *owned)
 			owned->is_own[i] = owned->is_by_setup && is_same(p->provider, "cotdb");
 		else if (cib_is_address(p))
 			owned->is_own[i] =
-			    owned_has_mark(cib, p) ||
-			    (owned->is_by_setup && !owned->has_marks && owned->is_tied[i] &&
-			     cib_pattern_matches(LAYOUT_IPS_PATTERN, p->id));
+			    owned_has_mark(cib, p) || old_layout_has_address(cib, owned, i);
 	}
 }
 

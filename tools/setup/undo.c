@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /* undo.c: --undo, for Pacemaker: it deletes what owned.c finds. No file of a share or database is deleted. */
 #include "config.h"
-#include "compare.h"
+#include "old_layout.h"
 
 #include <stdlib.h>
 #include "lib/cib/cib_followers.h"
@@ -36,16 +36,15 @@ static bool is_needed(const struct texts *own, const xmlNode *n)
 /* Whether the constraint goes with the file server's resources */
 static bool constraint_goes(struct setup *s, const struct texts *own, const xmlNode *n)
 {
-	const bool is_old = constraint_has_old_pattern(n);
 	struct texts named = { .n = 0 };
 	const char *other = NULL;
-	bool goes = is_old && !s->owned.has_marks;
+	bool goes = false;
 
 	constraint_resources(s->cib->doc, n, &named);
 	for (size_t i = 0; i < named.n; i++) {
 		if (texts_have(own, named.text[i]))
 			goes = true;
-		else if (!is_old || !cib_pattern_matches(LAYOUT_IPS_PATTERN, named.text[i]))
+		else
 			other = named.text[i];
 	}
 	if (goes && other != NULL && attr_of(n, "rsc-pattern") != NULL) {
@@ -137,6 +136,11 @@ static void resources_plan(struct setup *s)
 	struct texts own = { .n = 0 };
 	char *all;
 
+	if (old_layout_is_unmarked(&s->owned)) {
+		setup_refuse(s, "the resources lack the meta attribute " LAYOUT_MARK
+				", as in release 0.4; run cotdb setup first");
+		return;
+	}
 	if (!local_is_prepared())
 		setup_refuse(s, "cotdb was not configured by setup, or %s does not serve", s->node);
 	if (cib_hands_off(s->cib, s->owned.cotdb, NULL) != CIB_MANAGED)

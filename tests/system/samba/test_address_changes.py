@@ -34,6 +34,9 @@ colocation l_ips inf: ( p_ip1 p_ip2 ) c_smbd
 colocation l_ip_apart -77: p_ip2 p_ip1
 location l_served_ips /^p_ip[0-9]+$/ rule 1000: smbd-p_smbd eq 1
 location l_link_ips /^p_ip[0-9]+$/ rule -inf: cotdb-link-%0 eq down"""
+OWN_RULES = "".join(f"""
+location l_ip{k}_served p_ip{k} rule 1000: smbd-p_smbd eq 1
+location l_ip{k}_link p_ip{k} rule -inf: cotdb-link-p_ip{k} eq down""" for k in (1, 2))
 
 
 def constraints(c):
@@ -114,9 +117,11 @@ def test_add_and_remove(cluster):
     assert 'id="l_ip4_smbd"' in check_add_and_remove(c)
     addresses_drop(c)
     c.sh(1, f"echo '{RELEASE_0_4}' | crm configure load update - && {SETTLE}", 120)
-    count = constraints(c).count("<rsc_")
-    with_four = check_add_and_remove(c)
-    assert with_four.count("<rsc_") == count and 'score="-77"' in with_four
+    before = constraints(c)
+    assert "run cotdb setup first" in refusal(c, 1, "addresses add 10.77.0.203") and constraints(c) == before
+    c.delete("l_served_ips", "l_link_ips")
+    c.sh(1, f"echo '{OWN_RULES}' | crm configure load update - && {SETTLE}", 120)
+    assert 'score="-77"' in check_add_and_remove(c)
     check_failed_start(c)
 
 
