@@ -11,8 +11,8 @@
  */
 #include "config.h"
 #include "cib_private.h"
+#include "cib_status.h"
 
-#include <stdio.h>
 #include <strings.h>
 
 /* Separators. In pcmk_host_list a name ends at LIST_END. In pcmk_host_map it ends at ':' or '=', and the port after
@@ -68,17 +68,13 @@ bool cib_device_may_fence(const struct cib_primitive *p, const char *name)
 static bool has_failed_on_others(const struct cib *cib, const struct cib_primitive *p,
 				 const char *name)
 {
-	char attribute[CIB_NAME_SIZE + sizeof("fail-count-#start_0")];
 	bool has_failed = false;
 
-	(void)snprintf(attribute, sizeof(attribute), "fail-count-%s#start_0",
-		       p->id != NULL ? p->id : "");
 	for (const struct cib_node *n = cib->nodes; n < cib->nodes + cib->n_nodes; n++) {
 		if (n->is_remote || n->name == NULL || strcasecmp(n->name, name) == 0 ||
 		    !cib_node_is_online(n))
 			continue;
-		if (cib_score(cib_pair_value(n->transient, n->n_transient, attribute)) <
-		    cib_score("INFINITY"))
+		if (!cib_fail_count_is_infinite(n->state, p->id, "start_0"))
 			return false;
 		has_failed = true;
 	}

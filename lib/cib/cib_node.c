@@ -7,6 +7,7 @@
  */
 #include "config.h"
 #include "cib_private.h"
+#include "cib_status.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -95,7 +96,7 @@ enum cib_presence cib_node_presence(const struct cib_node *node)
 		return CIB_NODE_OFFLINE;
 	if (strcasecmp(expected, "down") != 0)
 		return CIB_NODE_LOST;
-	return child_of(node->state, "lrm") != NULL ? CIB_NODE_OFFLINE : CIB_NODE_FENCED;
+	return cib_state_has_history(node->state) ? CIB_NODE_OFFLINE : CIB_NODE_FENCED;
 }
 
 const char *cib_remote_node(const struct cib *cib, const struct cib_primitive *p, const char **kind)

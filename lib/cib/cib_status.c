@@ -1,22 +1,149 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
- * cib_status.c: a resource's state on a node, from its last operation (by call-id) in the CIB's status section. A
- * clone's instance has the resource's id, with a suffix such as ":0" if the instances differ.
+ * cib_status.c: the resources' histories and fail counts in the CIB's status section (cib_status.h), and a resource's state
+ * on a node, which its last operation (by call-id) gives.
+ *
+ * Both are under the primitive's id, or for an instance of a clone under ID:NUMBER (pe_base_name_end()). A fail count is
+ * named fail-count-THAT#OPERATION_INTERVAL, and those of a resource are added up (generate_fail_regex() and
+ * update_failcount_for_attr() of Pacemaker 2.1.5 to 3.0).
  */
 #include "config.h"
+#include "cib_status.h"
 
+#include <ctype.h>
 #include <limits.h>
 #include "cib_operation.h"
 #include "cib_private.h"
 
-static bool is_history_of(const xmlNode *resource, const char *id)
-{
-	const char *is = attr_of(resource, "id");
-	size_t len = id != NULL ? strlen(id) : 0;
+/* ---- names ---- */
 
-	return len > 0 && is != NULL && strncmp(is, id, len) == 0 &&
-	       (is[len] == '\0' || is[len] == ':');
+/* The length of the name's first len bytes without an instance's number */
+static size_t owner_len(const char *name, size_t len)
+{
+	size_t end = len;
+
+	while (end > 0 && isdigit((unsigned char)name[end - 1]))
+		end--;
+	return end > 1 && end < len && name[end - 1] == ':' ? end - 1 : len;
 }
+
+static struct cib_id owner_of(const char *name, size_t len)
+{
+	struct cib_id id = {};
+
+	len = owner_len(name, len);
+	if (len < sizeof(id.text))
+		memcpy(id.text, name, len);
+	return id;
+}
+
+struct cib_id cib_instance_owner(const char *name)
+{
+	return owner_of(name, strlen(name));
+}
+
+static bool is_owned_by(const char *name, size_t len, const char *id)
+{
+	return id != nullptr && id[0] != '\0' && owner_len(name, len) == strlen(id) &&
+	       strncmp(name, id, strlen(id)) == 0;
+}
+
+/* ---- fail counts ---- */
+
+/* The name without its prefix, which has a '#'; NULL: n is no fail count */
+static const char *fail_count_name(const xmlNode *n)
+{
+	static constexpr char prefix[] = "fail-count-";
+	const char *name = is_element(n, "nvpair") ? attr_of(n, "name") : nullptr;
+
+	return name != nullptr && strncmp(name, prefix, strlen(prefix)) == 0 &&
+		       strchr(name, '#') != nullptr
+		   ? name + strlen(prefix)
+		   : nullptr;
+}
+
+struct cib_id cib_fail_count_owner(const xmlNode *n)
+{
+	const char *name = fail_count_name(n);
+
+	return name != nullptr ? owner_of(name, strcspn(name, "#")) : (struct cib_id){};
+}
+
+bool cib_fail_count_is_infinite(const xmlNode *state, const char *id, const char *operation)
+{
+	long long sum = 0;
+
+	FOR_EACH_CHILD (set, child_of(state, "transient_attributes"), "instance_attributes") {
+		FOR_EACH_CHILD (pair, set, "nvpair") {
+			const char *name = fail_count_name(pair);
+
+			if (name != nullptr && is_owned_by(name, strcspn(name, "#"), id) &&
+			    (operation == nullptr || strcmp(strchr(name, '#') + 1, operation) == 0))
+				sum += cib_score(attr_of(pair, "value"));
+		}
+	}
+	return sum >= cib_score("INFINITY");
+}
+
+/* ---- histories ---- */
+
+bool cib_state_has_history(const xmlNode *state)
+{
+	return child_of(state, "lrm") != nullptr;
+}
+
+xmlNode *cib_histories(const xmlNode *state)
+{
+	return child_of(child_of(state, "lrm"), "lrm_resources");
+}
+
+static const char *history_name(const xmlNode *n)
+{
+	const char *name = is_element(n, "lrm_resource") ? attr_of(n, "id") : nullptr;
+
+	return name != nullptr ? name : "";
+}
+
+bool cib_is_history_of(const xmlNode *n, const char *id)
+{
+	const char *name = history_name(n);
+
+	return is_owned_by(name, strlen(name), id);
+}
+
+struct cib_id cib_history_owner(const xmlNode *n)
+{
+	return cib_instance_owner(history_name(n));
+}
+
+xmlNode *cib_history_find(const xmlNode *state, const char *id)
+{
+	FOR_EACH_HISTORY (history, state)
+		if (cib_is_history_of(history, id))
+			return history;
+	return nullptr;
+}
+
+const xmlNode *cib_history_failure(const xmlNode *history, bool *is_last)
+{
+	const xmlNode *failed = nullptr;
+	long last_call = -1, failed_call = -1;
+
+	FOR_EACH_RESULT (op, history) {
+		const long call = number_of(op, "call-id", -1);
+
+		if (call > last_call)
+			last_call = call;
+		if (has_failed(op) && call >= failed_call) {
+			failed_call = call;
+			failed = op;
+		}
+	}
+	*is_last = failed != nullptr && failed_call == last_call;
+	return failed;
+}
+
+/* ---- a resource's state ---- */
 
 /* An operation that has not ended has no call-id yet, and takes the place of the last start, stop or probe. A monitor of
  * an earlier run may stand beside it: Pacemaker keeps one that was degraded. */
@@ -33,7 +160,7 @@ static const xmlNode *newest_result(const xmlNode *last)
 {
 	const xmlNode *newest = last;
 
-	FOR_EACH_CHILD (op, last->parent, "lrm_rsc_op")
+	FOR_EACH_RESULT (op, last->parent)
 		if (call_of(op) == call_of(last) &&
 		    number_of(op, "last-rc-change", 0) > number_of(newest, "last-rc-change", 0))
 			newest = op;
@@ -48,7 +175,7 @@ static void results_read(const xmlNode *last, struct cib_history *h)
 		h->degraded = attr_of(newest, "exit-reason");
 	h->is_failing = has_failed(newest);
 	h->is_monitored = number_of(last, "interval", 0) != 0;
-	FOR_EACH_CHILD (op, last->parent, "lrm_rsc_op") {
+	FOR_EACH_RESULT (op, last->parent) {
 		if (!attr_is(op, "operation", "start") || has_failed(op))
 			continue;
 		h->started_s = number_of(op, "last-rc-change", 0);
@@ -65,14 +192,14 @@ static bool is_soft_probe_failure(const xmlNode *op)
 
 struct cib_history cib_last_history(const struct cib_node *node, const struct cib_primitive *p)
 {
-	const xmlNode *lrm = child_of(child_of(node->state, "lrm"), "lrm_resources"), *last = NULL;
+	const xmlNode *last = NULL;
 	struct cib_history h = { .is_probed = false };
 	long failed_call = LONG_MIN;
 
-	FOR_EACH_CHILD (resource, lrm, "lrm_resource") {
-		const xmlNode *own = is_history_of(resource, p->id) ? resource : NULL;
+	FOR_EACH_HISTORY (resource, node->state) {
+		const xmlNode *own = cib_is_history_of(resource, p->id) ? resource : NULL;
 
-		FOR_EACH_CHILD (op, own, "lrm_rsc_op") {
+		FOR_EACH_RESULT (op, own) {
 			h.has_failed |= has_failed(op) && !is_soft_probe_failure(op);
 			h.is_unfit |= number_of(op, "rc-code", 0) == OCF_NOT_INSTALLED;
 			if (has_failed(op) && call_of(op) > failed_call) {

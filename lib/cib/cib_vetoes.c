@@ -9,6 +9,7 @@
 
 #include <strings.h>
 #include "cib_private.h"
+#include "cib_status.h"
 #include "lib/veto.h"
 
 static bool is_word(const char *text, const char *word)
@@ -76,16 +77,11 @@ static uint16_t resources_vetoes(const struct cib *cib)
 	return vetoes;
 }
 
-static bool node_has_history(const xmlNode *state)
-{
-	return child_of(state, "lrm") != NULL;
-}
-
 /* A Pacemaker that starts has the configuration of its last run, and no history, until the DC has replaced its CIB */
 static bool status_is_empty(const xmlNode *status)
 {
 	FOR_EACH_CHILD (state, status, "node_state")
-		if (node_has_history(state))
+		if (cib_state_has_history(state))
 			return false;
 	return status != NULL;
 }
@@ -114,7 +110,7 @@ uint16_t cib_cluster_vetoes(const struct cib *cib)
 static bool node_has_stopped(const xmlNode *state)
 {
 	return state != NULL && is_word(attr_of(state, "expected"), "down") &&
-	       node_has_history(state);
+	       cib_state_has_history(state);
 }
 
 /* A probe that finds nothing also follows a loss of power, and Pacemaker starts the daemon then. On standby it does not,

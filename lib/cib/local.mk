@@ -22,7 +22,7 @@ libcotdb_cib_a_SOURCES = \
 	lib/cib/cib_service_addresses.c \
 	lib/cib/cib_settings.c \
 	lib/cib/cib_standby.c \
-	lib/cib/cib_status.c \
+	lib/cib/cib_status.c lib/cib/cib_status.h \
 	lib/cib/cib_text.c \
 	lib/cib/cib_value.c \
 	lib/cib/cib_verdict.c \

@@ -97,24 +97,6 @@ bool runs_smbd(const struct cib *cib, const struct cib_node *n)
 	return false;
 }
 
-/* The graph does not repeat an action that is under way */
-static bool is_under_way(const struct cib_node *n, const struct cib_primitive *p)
-{
-	size_t len = strlen(p->id);
-
-	FOR_EACH_CHILD (r, child_of(child_of(n->state, "lrm"), "lrm_resources"), "lrm_resource") {
-		const char *id = attr_of(r, "id");
-
-		if (id == NULL || strcspn(id, ":") != len || strncmp(id, p->id, len) != 0)
-			continue;
-		FOR_EACH_CHILD (op, r, "lrm_rsc_op")
-			if (number_of(op, "op-status", 0) == -1 &&
-			    number_of(op, "interval", 0) == 0)
-				return cib_node_presence(n) == CIB_NODE_ONLINE;
-	}
-	return false;
-}
-
 /* The actions that depend on a fencing stay in the transition for as long as that fails */
 static bool not_idle(const struct cluster_state *state, const struct cib_primitive *p,
 		     const char *doing, const struct cib_node *n, struct verdict *v)
@@ -139,7 +121,8 @@ bool is_idle(const struct cluster_state *state, const struct cib_node *node, str
 				return not_idle(state, p, "stopping", n, v);
 			if (transition_has(&state->next, "start", p->id, n->name))
 				return not_idle(state, p, "starting", n, v);
-			if (is_under_way(n, p))
+			/* The graph does not repeat an action that is under way */
+			if (cib_history(n, p).is_pending)
 				return not_idle(state, p, "in transition", n, v);
 		}
 	}

@@ -13,8 +13,7 @@
 #include <strings.h>
 #include <libxml/hash.h>
 #include "lib/cib/cib_operation.h"
-
-#define FAIL_COUNT "fail-count-"
+#include "lib/cib/cib_status.h"
 
 struct status {
 	const struct check *c;
@@ -22,40 +21,13 @@ struct status {
 	xmlHashTable *primitive; /* by id: its number + 1 */
 };
 
-/* The number of the primitive that an id of the history belongs to, or SIZE_MAX */
-static size_t primitive_of(const struct status *s, const char *id, size_t len)
+/* The number of the primitive that a history belongs to, or SIZE_MAX */
+static size_t primitive_of(const struct status *s, const xmlNode *history)
 {
-	char name[CIB_NAME_SIZE];
-	void *known;
+	const struct cib_id id = cib_history_owner(history);
+	const void *known = xmlHashLookup(s->primitive, (const xmlChar *)id.text);
 
-	if (len >= sizeof(name))
-		return SIZE_MAX;
-	memcpy(name, id, len);
-	name[len] = '\0';
-	known = xmlHashLookup(s->primitive, (const xmlChar *)name);
-	if (known == NULL && strchr(name, ':') != NULL) {
-		*strrchr(name, ':') = '\0';
-		known = xmlHashLookup(s->primitive, (const xmlChar *)name);
-	}
-	return known != NULL ? (size_t)(uintptr_t)known - 1 : SIZE_MAX;
-}
-
-/* Whether a failure of any operation of this resource has made Pacemaker give up on that node */
-static bool is_banned(const struct status *s, const xmlNode *node, size_t primitive)
-{
-	FOR_EACH_CHILD (set, child_of(node, "transient_attributes"), "instance_attributes") {
-		FOR_EACH_CHILD (v, set, "nvpair") {
-			const char *name = attr_of(v, "name");
-
-			if (name == NULL || strncmp(name, FAIL_COUNT, strlen(FAIL_COUNT)) != 0 ||
-			    cib_score(attr_of(v, "value")) < 1000000)
-				continue;
-			name += strlen(FAIL_COUNT);
-			if (primitive_of(s, name, strcspn(name, "#")) == primitive)
-				return true;
-		}
-	}
-	return false;
+	return known != nullptr ? (size_t)(uintptr_t)known - 1 : SIZE_MAX;
 }
 
 /* Whether the resource is blocked: by on-fail=block, or by a failed stop for which its node may not be fenced */
@@ -111,30 +83,19 @@ static bool is_of_no_use(const struct status *s, const xmlNode *node, size_t pri
 
 static void history_check(const struct status *s, const xmlNode *node, const xmlNode *resource)
 {
-	const char *id = attr_of(resource, "id");
-	size_t primitive = id != NULL ? primitive_of(s, id, strlen(id)) : SIZE_MAX;
-	const xmlNode *failed = NULL;
-	long last = -1, last_failed = -1;
+	const size_t primitive = primitive_of(s, resource);
+	const struct cib_primitive *p;
+	const xmlNode *failed;
+	bool is_last;
 
 	if (primitive == SIZE_MAX || !s->concerned[primitive])
 		return;
-	FOR_EACH_CHILD (op, resource, "lrm_rsc_op") {
-		long call = number_of(op, "call-id", -1);
-
-		if (call > last)
-			last = call;
-		if (has_failed(op) && call >= last_failed) {
-			last_failed = call;
-			failed = op;
-		}
-	}
+	p = &s->c->cib->primitives[primitive];
+	failed = cib_history_failure(resource, &is_last);
 	if (failed != NULL && is_of_no_use(s, node, primitive, failed))
 		return;
-	if ((failed != NULL && last_failed == last) || is_banned(s, node, primitive)) {
-		const struct cib_primitive *p = &s->c->cib->primitives[primitive];
-
+	if (is_last || cib_fail_count_is_infinite(node, p->id, nullptr))
 		report(s, node, p, failed, failed != NULL && is_blocked(s, p, failed));
-	}
 }
 
 void check_status(const struct check *c, const bool *concerned)
@@ -147,13 +108,12 @@ void check_status(const struct check *c, const bool *concerned)
 				      (void *)(uintptr_t)(i + 1));
 	FOR_EACH_CHILD (node, s.primitive != NULL ? status : NULL, "node_state") {
 		const char *state = attr_of(node, "crmd");
-		const xmlNode *lrm = child_of(child_of(node, "lrm"), "lrm_resources");
 
 		/* The history of a node that has left is out of date. From Pacemaker 2.1.7 on this attribute is the
 		 * time at which the node came online (unpack_node_online()) */
 		if (state != NULL && (strcmp(state, "offline") == 0 || strcmp(state, "0") == 0))
 			continue;
-		FOR_EACH_CHILD (resource, lrm, "lrm_resource")
+		FOR_EACH_HISTORY (resource, node)
 			history_check(&s, node, resource);
 	}
 	if (s.primitive == NULL)

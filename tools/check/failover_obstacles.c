@@ -9,11 +9,10 @@
 
 #include <stdio.h>
 #include <stdlib.h>
-#include "lib/cib/cib_operation.h"
+#include "lib/cib/cib_status.h"
 #include "lib/cib/link_attribute.h"
 #include "tools/common/text_list.h"
 
-#define FAIL_COUNT "fail-count-"
 /* This score outweighs any finite stickiness, yet a mount stays when cotdb is stopped on all nodes */
 #define PREFERENCE "500000"
 
@@ -116,19 +115,19 @@ static void attribute_scan(struct simulation *s, xmlNode *pair, const char *node
 
 /* A cleanup removes a resource's fail counts and its history on that node: they are one obstacle. failures: its
  * index + 1, by resource */
-static void failure_note(struct simulation *s, xmlHashTable *failures, xmlNode *n, const char *id,
+static void failure_note(struct simulation *s, xmlHashTable *failures, xmlNode *n, struct cib_id id,
 			 const char *node)
 {
-	xmlChar *key = xmlCharStrndup(id, (int)strcspn(id, ":#"));
+	const xmlChar *key = (const xmlChar *)id.text;
 	size_t known = (size_t)(uintptr_t)xmlHashLookup(failures, key);
-	const struct cib_word resource = cib_word((const char *)key), where = cib_word(node);
+	const struct cib_word resource = cib_word(id.text), where = cib_word(node);
 
 	if (known != 0) {
 		mark(n, known - 1);
-	} else if (key != NULL) {
+	} else if (id.text[0] != '\0') {
 		struct obstacle o = {
 			.class = OBSTACLE_LEFTOVER,
-			.what = text_format("%s has failed on %s", (const char *)key, node),
+			.what = text_format("%s has failed on %s", id.text, node),
 			.crm = text_format("crm resource cleanup %s %s", resource.text, where.text),
 			.pcs = text_format("pcs resource cleanup %s node=%s", resource.text,
 					   where.text),
@@ -137,7 +136,6 @@ static void failure_note(struct simulation *s, xmlHashTable *failures, xmlNode *
 		obstacle_add(s, n, o);
 		(void)xmlHashAddEntry(failures, key, (void *)(uintptr_t)s->n_obstacles);
 	}
-	xmlFree(key);
 }
 
 static void state_scan(struct simulation *s, xmlNode *state, const char *node)
@@ -145,15 +143,13 @@ static void state_scan(struct simulation *s, xmlNode *state, const char *node)
 	xmlHashTable *failures = xmlHashCreate(16);
 
 	FOR_EACH_BELOW (n, state) {
-		const char *name = is_element(n, "nvpair") ? attr_of(n, "name") : NULL;
+		bool is_last;
 
-		if (is_element(n, "lrm_rsc_op") && has_failed(n) &&
-		    attr_of(n->parent, "id") != NULL)
-			failure_note(s, failures, n->parent, attr_of(n->parent, "id"), node);
-		if (name == NULL)
+		if (cib_history_failure(n, &is_last) != nullptr)
+			failure_note(s, failures, n, cib_history_owner(n), node);
+		if (!is_element(n, "nvpair") || attr_of(n, "name") == nullptr)
 			continue;
-		if (has_prefix(name, FAIL_COUNT))
-			failure_note(s, failures, n, name + strlen(FAIL_COUNT), node);
+		failure_note(s, failures, n, cib_fail_count_owner(n), node);
 		mode_scan(s, n, node, true);
 		attribute_scan(s, n, node);
 	}

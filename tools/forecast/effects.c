@@ -41,7 +41,7 @@ static void effects_add(const struct cib *cib, const struct transition *t, bool 
 {
 	FOR_EACH_ACTION (op, t, "rsc_op") {
 		const char *node = attr_of(op, "on_node"), *verb;
-		struct action_id id = action_id(op);
+		struct cib_id id = action_id(op);
 
 		verb = node != NULL ? verb_of(t, id.text, node) : NULL;
 		if (verb == NULL || (!is_first && strcmp(verb, "restart") == 0) ||

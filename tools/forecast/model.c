@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include "lib/cib/cib_operation.h"
+#include "lib/cib/cib_status.h"
 #include "lib/cib/link_attribute.h"
 
 /* The version for a file that states none. Pacemaker knows it from 2.0 on. */
@@ -92,9 +93,9 @@ static void pending_end(xmlNode *state, xmlNode *op)
 static void pendings_end(xmlNode *status)
 {
 	FOR_EACH_CHILD (state, status, "node_state") {
-		FOR_EACH_BELOW (n, child_of(state, "lrm")) {
-			if (is_element(n, "lrm_rsc_op"))
-				pending_end(state, n);
+		FOR_EACH_HISTORY (history, state) {
+			FOR_EACH_RESULT (op, history)
+				pending_end(state, op);
 		}
 	}
 }

@@ -11,6 +11,7 @@
 
 #include <stdio.h>
 #include "lib/cib/cib_operation.h"
+#include "lib/cib/cib_status.h"
 #include "tools/common/text_list.h"
 
 #define SCORE_INFINITY 1000000
@@ -67,7 +68,7 @@ static bool has_smbd_agent(const xmlNode *resource)
 /* The caller frees the result. */
 static char *smbd_attribute(const char *id)
 {
-	return text_format("smbd-%.*s", (int)strcspn(id, ":"), id);
+	return text_format("smbd-%s", cib_instance_owner(id).text);
 }
 
 static bool smbd_is_announced(const xmlNode *state, const char *id)
@@ -169,14 +170,10 @@ void status_fail(const struct cib *cib, xmlNode *root, const struct cib_primitiv
 		 const struct cib_node *node)
 {
 	xmlNode *constraints = child_of(child_of(root, "configuration"), "constraints"), *ban;
-	const xmlNode *lrm = child_of(state_named(root, node->name), "lrm");
 	char *id;
 
-	FOR_EACH_CHILD (r, child_of(lrm, "lrm_resources"), "lrm_resource") {
-		const char *is = attr_of(r, "id");
-
-		if (has_prefix(is, p->id) && strcspn(is, ":") == strlen(p->id) &&
-		    cib_history(node, p).is_started)
+	FOR_EACH_HISTORY (r, state_named(root, node->name)) {
+		if (cib_is_history_of(r, p->id) && cib_history(node, p).is_started)
 			history_add(r, "start", OCF_GENERIC_ERROR, OCF_OK);
 	}
 	if (!is_given_up(cib, p))
@@ -225,7 +222,7 @@ static bool is_last(const struct transition *t, const xmlNode *op)
 {
 	static const char *const latest_first[] = { "promote", "start", "stop", "demote" };
 	const char *operation = action_operation(op);
-	struct action_id id = action_id(op);
+	struct cib_id id = action_id(op);
 
 	for (size_t i = 0; i < sizeof(latest_first) / sizeof(latest_first[0]); i++) {
 		if (transition_has(t, latest_first[i], id.text, attr_of(op, "on_node")))
@@ -239,7 +236,7 @@ static xmlNode *history_get(xmlNode *state, const xmlNode *primitive)
 	static const char *const names[] = { "id", "class", "provider", "type" };
 	xmlNode *all = child_get(child_get(state, "lrm"), "lrm_resources"), *resource;
 
-	FOR_EACH_CHILD (r, all, "lrm_resource") {
+	FOR_EACH_HISTORY (r, state) {
 		if (attr_is(r, "id", attr_of(primitive, "id")))
 			return r;
 	}

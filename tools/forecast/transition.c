@@ -7,15 +7,12 @@
 
 #define ANY_NODE "#any"
 
-struct action_id action_id(const xmlNode *op)
+struct cib_id action_id(const xmlNode *op)
 {
 	const xmlNode *primitive = child_of(op, "primitive");
 	const char *id = primitive != NULL ? attr_of(primitive, "id") : NULL;
-	struct action_id name = { "" };
 
-	if (id != NULL)
-		(void)snprintf(name.text, sizeof(name.text), "%.*s", (int)strcspn(id, ":"), id);
-	return name;
+	return cib_instance_owner(id != NULL ? id : "");
 }
 
 const char *action_operation(const xmlNode *op)
@@ -31,7 +28,7 @@ bool transition_ask(xmlDoc *cib, uint64_t deadline_ms, struct transition *t,
 	t->graph = t->actions != NULL ? scheduler_ask(cib, deadline_ms, error) : NULL;
 	FOR_EACH_ACTION (op, t, "rsc_op") {
 		const xmlChar *operation = BAD_CAST action_operation(op);
-		struct action_id id = action_id(op);
+		struct cib_id id = action_id(op);
 
 		(void)xmlHashAddEntry3(t->actions, operation, BAD_CAST id.text,
 				       BAD_CAST attr_of(op, "on_node"), op);
@@ -59,7 +56,7 @@ bool transition_moves(const struct transition *t)
 {
 	FOR_EACH_ACTION (op, t, "rsc_op") {
 		const char *node = attr_of(op, "on_node");
-		struct action_id id = action_id(op);
+		struct cib_id id = action_id(op);
 
 		if (transition_has(t, "start", id.text, node) !=
 			transition_has(t, "stop", id.text, node) ||

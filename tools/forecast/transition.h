@@ -5,7 +5,7 @@
 
 #include <stdint.h>
 #include <libxml/hash.h>
-#include "lib/cib/cib_xml.h"
+#include "lib/cib/cib_status.h"
 #include "scheduler.h"
 
 struct transition {
@@ -34,10 +34,7 @@ bool transition_moves(const struct transition *t);
 		FOR_EACH_CHILD (op, child_of(synapse, "action_set"), element)
 
 /* The primitive that an <rsc_op> is about. An instance of a clone may have ":0" and the like behind its id. */
-struct action_id {
-	char text[CIB_NAME_SIZE];
-};
-struct action_id action_id(const xmlNode *op);
+struct cib_id action_id(const xmlNode *op);
 /* A live migration counts as the start on its target; its source has a stop */
 const char *action_operation(const xmlNode *op);
 

@@ -28,7 +28,7 @@
 static void action_report(const xmlNode *op, json *report)
 {
 	const char *name = action_operation(op), *node = attr_of(op, "on_node");
-	const struct action_id id = action_id(op);
+	const struct cib_id id = action_id(op);
 
 	if (id.text[0] != '\0' && (is_same(name, "stop") || is_same(name, "demote")))
 		add_text(field(report, "stops"), id.text, node);

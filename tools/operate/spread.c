@@ -18,6 +18,7 @@
 
 #include <limits.h>
 #include "lib/cib/cib_graph.h"
+#include "lib/cib/cib_status.h"
 #include "lib/monotonic.h"
 
 /* ---- what is ---- */
@@ -173,16 +174,15 @@ bool spread_is_even(const struct spread *s)
 
 /* ---- whether Pacemaker agrees ---- */
 
-static xmlNode *histories_of(xmlDoc *doc, const struct cib_node *n)
+static xmlNode *state_in(xmlDoc *doc, const struct cib_node *n)
 {
-	xmlNode *state =
-	    child_named(child_of(xmlDocGetRootElement(doc), "status"), "node_state", n->id);
-
-	return child_of(child_of(state, "lrm"), "lrm_resources");
+	return child_named(child_of(xmlDocGetRootElement(doc), "status"), "node_state", n->id);
 }
 
-static void history_give(xmlNode *history, xmlNode *to)
+static void history_give(xmlNode *history, const xmlNode *state)
 {
+	xmlNode *to = cib_histories(state);
+
 	if (history == NULL || to == NULL)
 		return;
 	xmlUnlinkNode(history);
@@ -267,10 +267,10 @@ static int plan_try(const struct spread *s, enum answer *answer)
 
 		if (u == NULL)
 			continue;
-		from = histories_of(trial, &s->cib->nodes[u->from]);
-		to = histories_of(trial, &s->cib->nodes[u->to]);
-		was_there = child_named(to, "lrm_resource", p->id);
-		history_give(child_named(from, "lrm_resource", p->id), to);
+		from = state_in(trial, &s->cib->nodes[u->from]);
+		to = state_in(trial, &s->cib->nodes[u->to]);
+		was_there = cib_history_find(to, p->id);
+		history_give(cib_history_find(from, p->id), to);
 		history_give(was_there, from);
 	}
 	if (forecast_make(s->o, trial, &f, why))

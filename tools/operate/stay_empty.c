@@ -13,6 +13,8 @@
 #include "config.h"
 #include "spread.h"
 
+#include "lib/cib/cib_status.h"
+
 /* ---- what it would do ---- */
 
 static xmlNode *status_of(xmlDoc *doc, const struct cib_node *n)
@@ -36,8 +38,7 @@ static void attribute_pretend(xmlDoc *doc, const struct cib_node *n, const char 
 /* Without its history a resource runs nowhere, so no stickiness counts */
 static void history_delete(xmlDoc *doc, const struct cib_node *n, const struct cib_primitive *p)
 {
-	xmlNode *all = child_of(child_of(status_of(doc, n), "lrm"), "lrm_resources");
-	xmlNode *history = child_named(all, "lrm_resource", p->id);
+	xmlNode *history = cib_history_find(status_of(doc, n), p->id);
 
 	if (history != NULL)
 		edit_delete(history);

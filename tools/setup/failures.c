@@ -4,6 +4,7 @@
 #include "compare.h"
 
 #include <stdlib.h>
+#include "lib/cib/cib_status.h"
 
 /* A failure is not cleared on a node that is still to be prepared, because the resource would fail again */
 static bool is_to_clear(const struct setup *s, const struct cib_node *node,
@@ -26,14 +27,6 @@ static void step_add(struct setup *s, const struct cib_primitive *p, const struc
 	free(step);
 }
 
-/* Whether the text is the prefix, the id, and then the end or one of these characters */
-static bool is_about(const char *text, const char *prefix, const char *id, const char *ends)
-{
-	return text != NULL && strncmp(text, prefix, strlen(prefix)) == 0 &&
-	       strncmp(text += strlen(prefix), id, strlen(id)) == 0 &&
-	       strchr(ends, text[strlen(id)]) != NULL;
-}
-
 /* Takes the failed operation and the fail counts of that resource out of a copy of a node's status */
 static void failure_forget(xmlNode *parent, const char *id)
 {
@@ -41,8 +34,8 @@ static void failure_forget(xmlNode *parent, const char *id)
 		const char *own = attr_of(n, "id");
 
 		next = next_of(n->next, NULL);
-		if (is_about(attr_of(n, "name"), "fail-count-", id, "#:") ||
-		    (is_about(attr_of(parent, "id"), "", id, ":") && own != NULL &&
+		if (is_same(cib_fail_count_owner(n).text, id) ||
+		    (cib_is_history_of(parent, id) && own != NULL &&
 		     strstr(own, "_last_failure_") != NULL))
 			edit_delete(n);
 		else

@@ -324,6 +324,22 @@ static void failures(void **state)
 		{ NODE("", V("fail-count-p_smbd#start_0", "INFINITY"),
 		       OF("p_cotdb", OP("start", "3", "0", "6", "") OP("stop", "4", "0", "0", ""))),
 		  "" },
+		/* names as Pacemaker reads them: an instance has a number, and the counts add up */
+		{ NODE("", V("fail-count-p_cotdb:12#start_0", "INFINITY"),
+		       OF("p_cotdb", OP("stop", "4", "0", "0", ""))),
+		  "resource-failed p_cotdb on two: it failed too often;" },
+		{ NODE("",
+		       V("fail-count-p_cotdb#start_0", "999999")
+			   V("fail-count-p_cotdb#monitor_10000", "1"),
+		       OF("p_cotdb", OP("stop", "4", "0", "0", ""))),
+		  "resource-failed p_cotdb on two: it failed too often;" },
+		{ NODE("",
+		       V("fail-count-p_cotdb2#start_0", "INFINITY")
+			   V("fail-count-p_cotdb:x#start_0", "INFINITY")
+			       V("fail-count-p_cotdb", "INFINITY") V("fail-count-#", "INFINITY"),
+		       OF("p_cotdb", OP("stop", "4", "0", "0", ""))),
+		  "" },
+		{ NODE("", "", OF("p_cotdb:x", OP("start", "3", "0", "1", ""))), "" },
 		/* on-fail=block */
 		{ NODE("", "", OF("p_smbd", OP("stop", "4", "0", "1", ""))),
 		  "resource-blocked p_smbd on two: stop returned exit code 1;" },
