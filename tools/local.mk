@@ -10,12 +10,14 @@ libtools_a_SOURCES = \
 	tools/common/authentication_file.c tools/common/authentication_file.h \
 	tools/common/clean.c tools/common/clean.h \
 	tools/common/colour.c tools/common/colour.h \
+	tools/common/command_exists.c \
 	tools/common/command_line.c \
 	tools/common/command_table.c tools/common/command_table.h \
 	tools/common/commands.def \
 	tools/common/dns_query.c tools/common/dns_query.h \
 	tools/common/domain_dns.c tools/common/domain_dns.h tools/common/domain_dns_owner.c \
 	tools/common/exit.def \
+	tools/common/fix_text.c tools/common/fix_text.h \
 	tools/common/help.c tools/common/help.h \
 	tools/common/json_print.c tools/common/json_print.h \
 	tools/common/name.c tools/common/name.h \

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include "tools/common/address_agent.h"
+#include "tools/common/fix_text.h"
 #include "tools/layout/layout.h"
 
 /* Whether only the agent's default says if the address fails without a link */
@@ -39,10 +40,8 @@ static void retry_check(const struct cib *cib, const struct cib_primitive *p, bo
 	if (v.open_set != NULL || cib_time_ms(v.text, 0) > 0)
 		return;
 	cib_findings_add(f, CIB_RULE_ADDRESS_RETRY, 0, "%s", p->id);
-	cib_findings_cure(f,
-			  "crm resource meta %1$s set failure-timeout %2$s; with pcs: "
-			  "pcs resource meta %1$s failure-timeout=%2$s",
-			  cib_word(p->id).text, layout_address_failure_timeout(cib, p));
+	cib_findings_cure(f, FIX_SET_META("failure-timeout", "%s") "%s",
+			  layout_address_failure_timeout(cib, p), cib_word(p->id).text);
 	/* Other failures of an address are rare, and an upgrade of cotdb alone should not turn health to a warning */
 	if (f->n > before && !may_fail_without_link(p, is_live))
 		f->list[before].severity = CIB_INFO;
@@ -57,12 +56,10 @@ static void link_check_report(const struct cib_primitive *first, size_t n, struc
 		cib_findings_add(f, CIB_RULE_ADDRESS_LINK_CHECK, 0,
 				 "%s and %zu more; fix this one, then check again", first->id,
 				 n - 1);
-	cib_findings_cure(
-	    f,
-	    "at a quiet time, because this restarts the address and resets its clients: "
-	    "crm resource param %1$s set " ADDRESS_LINK_CHECK " false; with pcs: "
-	    "pcs resource update %1$s " ADDRESS_LINK_CHECK "=false",
-	    cib_word(first->id).text);
+	cib_findings_cure(f,
+			  "at a quiet time, because this restarts the address and resets its "
+			  "clients: " FIX_SET_PARAMETER(ADDRESS_LINK_CHECK, "false") "%s",
+			  cib_word(first->id).text);
 }
 
 void check_address_failures(const struct cib *cib, bool is_live, struct cib_findings *f)

@@ -39,9 +39,6 @@ void check_resource(const struct check *c, const struct cib_primitive *p);
  * the operation is missing, or has no effect. */
 void check_fix_op(const struct check *c, const struct cib_primitive *p, const struct cib_op *op,
 		  const char *op_name, const char *option, const char *value);
-/* The same by cibadmin, for an operation that often has several findings: one command of pcs would undo the other */
-void check_fix_op_alone(const struct check *c, const struct cib_op *op, const char *option,
-			const char *value);
 /* Checks that a resource of smbd is monitored, and that a failed start is retried */
 void check_smbd_resource(const struct check *c, const struct cib_primitive *p);
 /* Reports the clone that p is in, unless that is interleaved */

@@ -12,6 +12,8 @@
 #include <strings.h>
 #include "crypto.h"
 
+#include "tools/common/fix_text.h"
+
 #define MAX_NODEID 1024U
 
 /* ---- nodes ---- */
@@ -214,9 +216,7 @@ static void cure_fencing_disabled(const struct check *c)
 {
 	struct cib_fencing_option o = cib_fencing_option(c->cib, "enabled");
 
-	cib_findings_cure(c->f,
-			  "configure a fencing device, then: crm configure property "
-			  "%1$s=true; with pcs: pcs property set %1$s=true",
+	cib_findings_cure(c->f, "configure a fencing device, then: " FIX_SET_PROPERTY("%s", "true"),
 			  o.name);
 }
 
@@ -225,8 +225,7 @@ static void cure_device_stopped(const struct check *c)
 	const struct cib_primitive *p = cib_fencing_device(c->cib, true);
 
 	if (p != NULL)
-		cib_findings_cure(c->f, "crm resource start %s; with pcs: pcs stonith enable %s",
-				  cib_word(p->id).text, cib_word(p->id).text);
+		cib_findings_cure(c->f, FIX_START "%s", cib_word(p->id).text);
 }
 
 /* Unless it is set it follows corosync's token, as in times_follow() */

@@ -14,6 +14,7 @@
 #include <libxml/hash.h>
 #include "lib/cib/cib_operation.h"
 #include "lib/cib/cib_status.h"
+#include "tools/common/fix_text.h"
 
 struct status {
 	const struct check *c;
@@ -64,10 +65,7 @@ static void report(const struct status *s, const xmlNode *node, const struct cib
 			 id != NULL ? (uint32_t)strtoul(id, NULL, 10) : 0, "%s on %s: %s%s%s",
 			 shown(p->id), shown(name), what, why != NULL && why[0] != '\0' ? ": " : "",
 			 why != NULL ? why : "");
-	cib_findings_cure(s->c->f,
-			  "fix the cause, then: crm resource cleanup %s %s; with pcs: pcs resource "
-			  "cleanup %s node=%s",
-			  cib_word(p->id).text, cib_word(name).text, cib_word(p->id).text,
+	cib_findings_cure(s->c->f, "fix the cause, then: " FIX_CLEAN_UP, cib_word(p->id).text,
 			  cib_word(name).text);
 }
 

@@ -10,6 +10,7 @@
  */
 #include "config.h"
 #include "cib_check.h"
+#include "fix_layout.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -91,14 +92,14 @@ static void check_patience(const struct check *c, const struct cib_primitive *p,
 		cib_findings_add(c->f, CIB_RULE_FILESYSTEM_MONITOR, 0,
 				 "%s times out after %" PRIu64 " s, but a stall can last %u s",
 				 shown(p->id), has_ms / 1000, STALL_MS / 1000);
-		check_fix_op_alone(c, op, "timeout", PATIENCE);
+		check_fix_op(c, p, op, "monitor", "timeout", PATIENCE);
 	}
 	if (check_is_known(c, p->id, "on-fail", on_fail) && on_fail.text != NULL &&
 	    strcasecmp(on_fail.text, "fence") == 0) {
 		cib_findings_add(c->f, CIB_RULE_FILESYSTEM_MONITOR, 0,
 				 "%s has on-fail=fence, so a stall can get all nodes fenced",
 				 shown(p->id));
-		check_fix_op_alone(c, op, "on-fail", "restart");
+		check_fix_op(c, p, op, "monitor", "on-fail", "restart");
 	}
 }
 
@@ -142,12 +143,7 @@ void check_filesystem_resource(const struct check *c, const struct cib_primitive
 		return;
 	if (!has_monitor) {
 		cib_findings_add(c->f, CIB_RULE_FILESYSTEM_MONITOR, 0, "%s has none", shown(p->id));
-		cib_findings_cure(c->f,
-				  "crm configure monitor %s %ds:" PATIENCE
-				  "; with pcs: pcs resource op "
-				  "add %s monitor interval=%ds timeout=" PATIENCE,
-				  cib_word(p->id).text, LAYOUT_MOUNT_MONITOR_S,
-				  cib_word(p->id).text, LAYOUT_MOUNT_MONITOR_S);
+		fix_add_monitor(c->f, p->id, LAYOUT_MOUNT_MONITOR_S, LAYOUT_MOUNT_TIMEOUT_S, false);
 	}
 	check_start_retry(c, p);
 }

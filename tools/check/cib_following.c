@@ -11,6 +11,7 @@
 #include "lib/cib/cib_graph.h"
 #include "lib/cib/cib_xml.h"
 #include "fix_layout.h"
+#include "tools/common/fix_text.h"
 #include "tools/picture/pacemaker.h"
 
 struct followers {
@@ -91,10 +92,7 @@ static void check_influence(const struct check *c, const struct cib_primitive *p
 	    !cib_is_true(critical.text, true))
 		return;
 	cib_findings_add(c->f, CIB_RULE_FAILURE_SPREADS, 0, "%s lacks critical=false", p->id);
-	cib_findings_cure(c->f,
-			  "crm resource meta %s set critical false; with pcs: pcs resource "
-			  "meta %s critical=false",
-			  cib_word(p->id).text, cib_word(p->id).text);
+	cib_findings_cure(c->f, FIX_SET_META("critical", "false") "%s", cib_word(p->id).text);
 }
 
 /* ---- what it follows ---- */

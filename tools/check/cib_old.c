@@ -8,10 +8,12 @@
  */
 #include "config.h"
 #include "cib_check.h"
+#include "fix_layout.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include "lib/cib/cib_graph.h"
+#include "tools/common/text_list.h"
 
 static bool is_own_smbd(const struct cib_primitive *p)
 {
@@ -92,11 +94,11 @@ void check_old(const struct check *c)
 			    c->f, "%s",
 			    "cotdb migrate prints the commands that replace it; see migration.md");
 		else
-			cib_findings_cure(
-			    c->f,
-			    "move its constraints to the clone of ocf:cotdb:smbd; then: crm "
-			    "resource stop %1$s && crm_resource --wait && crm configure delete "
-			    "%1$s; with pcs: pcs resource delete %1$s",
-			    cib_word(p->id).text);
+			fix_by_shell(c->f,
+				     "move its constraints to the clone of ocf:cotdb:smbd; then: ",
+				     text_format("crm resource stop %1$s && crm_resource --wait && "
+						 "crm configure delete %1$s",
+						 cib_word(p->id).text),
+				     text_format("pcs resource delete %s", cib_word(p->id).text));
 	}
 }

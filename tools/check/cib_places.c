@@ -13,6 +13,7 @@
 #include <string.h>
 #include "fix_layout.h"
 #include "lib/cib/cib_graph.h"
+#include "tools/common/fix_text.h"
 
 /* ---- clone-max ---- */
 
@@ -20,11 +21,10 @@ void check_cure_clone_max(const struct check *c, const struct cib_primitive *p)
 {
 	const struct cib_word id = cib_word(p->clone_id);
 
-	cib_findings_cure(
-	    c->f,
-	    "ban it with a location constraint from nodes that should not serve, and then: crm "
-	    "resource meta %s delete clone-max; with pcs: pcs resource meta %s clone-max=",
-	    id.text, id.text);
+	cib_findings_cure(c->f,
+			  "ban it with a location constraint from nodes that should not serve, and "
+			  "then: " FIX_DELETE_META("clone-max") "%s",
+			  id.text);
 }
 
 /* Whether the daemon runs only where cib->primitives[k] does */
@@ -99,15 +99,15 @@ static void check_managed(const struct check *c, const struct cib_primitive *cot
 	if (why != CIB_MANAGED)
 		cib_findings_add(c->f, CIB_RULE_UNMANAGED, 0, "%s", cib_hands_off_text(why));
 	if (why == CIB_RESOURCE_MAINTENANCE)
-		cib_findings_cure(c->f,
-				  "when the maintenance is finished: crm resource maintenance %s "
-				  "off; with pcs: pcs resource meta %s maintenance=",
-				  id.text, id.text);
+		cib_findings_cure(
+		    c->f,
+		    "when the maintenance is finished: " FIX_SET_META("maintenance", "false") "%s",
+		    id.text);
 	if (why == CIB_RESOURCE_UNMANAGED)
-		cib_findings_cure(c->f,
-				  "when the maintenance is finished: crm resource manage %s; with "
-				  "pcs: pcs resource manage %s",
-				  id.text, id.text);
+		cib_findings_cure(
+		    c->f,
+		    "when the maintenance is finished: " FIX_SET_META("is-managed", "true") "%s",
+		    id.text);
 	for (size_t i = 0; i < c->cib->n_nodes && why == CIB_MANAGED; i++) {
 		const struct cib_node *n = &c->cib->nodes[i];
 
@@ -118,9 +118,8 @@ static void check_managed(const struct check *c, const struct cib_primitive *cot
 		cib_findings_add(c->f, CIB_RULE_UNMANAGED, cib_node_id(n), "%s is in maintenance",
 				 n->name);
 		cib_findings_cure(c->f,
-				  "when the maintenance is finished: crm node ready %s; with pcs: "
-				  "pcs node unmaintenance %s",
-				  cib_word(n->name).text, cib_word(n->name).text);
+				  "when the maintenance is finished: " FIX_END_MAINTENANCE "%s",
+				  cib_word(n->name).text);
 	}
 }
 

@@ -15,6 +15,7 @@
 #include "fix_layout.h"
 #include "lib/cib/cib_passive.h"
 #include "lib/reclock_spec.h"
+#include "tools/common/fix_text.h"
 #include "tools/layout/layout.h"
 
 #define START_MARGIN_MS 10000U /* processes, corosync, TDB files; the agent's own 3 s */
@@ -46,10 +47,8 @@ void check_interleave(const struct check *c, const struct cib_primitive *p)
 	if (!check_is_known(c, p->clone_id, "interleave", v) || cib_is_true(v.text, false))
 		return;
 	cib_findings_add(c->f, CIB_RULE_NOT_INTERLEAVED, 0, "%s", p->clone_id);
-	cib_findings_cure(c->f,
-			  "crm resource meta %s set interleave true; with pcs: "
-			  "pcs resource meta %s interleave=true",
-			  cib_word(p->clone_id).text, cib_word(p->clone_id).text);
+	cib_findings_cure(c->f, FIX_SET_META("interleave", "true") "%s",
+			  cib_word(p->clone_id).text);
 }
 
 static void check_instances(const struct check *c, const struct cib_primitive *p)
@@ -142,7 +141,6 @@ static void check_monitors(const struct check *c, const struct cib_primitive *p)
 {
 	bool has_monitor = false, is_fenced = cib_is_cotdb(p);
 	size_t before = c->f->n;
-	const struct cib_word id = cib_word(p->id);
 
 	for (size_t i = 0; i < p->n_ops; i++) {
 		const struct cib_op *op = &p->ops[i];
@@ -157,20 +155,8 @@ static void check_monitors(const struct check *c, const struct cib_primitive *p)
 	if (has_monitor)
 		return;
 	cib_findings_add(c->f, CIB_RULE_NO_MONITOR, 0, "%s", shown(p->id));
-	if (is_fenced)
-		cib_findings_cure(
-		    c->f,
-		    "crm configure monitor %s %ds:%ds && crm configure set %s.monitor.on-fail "
-		    "fence; with pcs: pcs resource op add %s monitor "
-		    "interval=%ds timeout=%ds on-fail=fence",
-		    id.text, LAYOUT_MONITOR_S, LAYOUT_MONITOR_TIMEOUT_S, id.text, id.text,
-		    LAYOUT_MONITOR_S, LAYOUT_MONITOR_TIMEOUT_S);
-	else
-		cib_findings_cure(c->f,
-				  "crm configure monitor %s %ds:%ds; with pcs: pcs resource op add "
-				  "%s monitor interval=%ds timeout=%ds",
-				  id.text, LAYOUT_MONITOR_S, LAYOUT_SMBD_TIMEOUT_S, id.text,
-				  LAYOUT_MONITOR_S, LAYOUT_SMBD_TIMEOUT_S);
+	fix_add_monitor(c->f, p->id, LAYOUT_MONITOR_S,
+			is_fenced ? LAYOUT_MONITOR_TIMEOUT_S : LAYOUT_SMBD_TIMEOUT_S, is_fenced);
 	/* The agent's keeper notices when smbd exits */
 	if (!is_fenced && c->f->n > before)
 		c->f->list[before].severity = CIB_WARNING;
@@ -205,11 +191,8 @@ void check_start_retry(const struct check *c, const struct cib_primitive *p)
 	    !cib_is_true(cib_property(c->cib, "start-failure-is-fatal"), true))
 		return;
 	cib_findings_add(c->f, CIB_RULE_START_RETRY, 0, "%s", shown(p->id));
-	cib_findings_cure(c->f,
-			  "crm resource meta %s set failure-timeout " LAYOUT_FAILURE_TIMEOUT
-			  "; with pcs: "
-			  "pcs resource meta %s failure-timeout=" LAYOUT_FAILURE_TIMEOUT,
-			  cib_word(p->id).text, cib_word(p->id).text);
+	cib_findings_cure(c->f, FIX_SET_META("failure-timeout", LAYOUT_FAILURE_TIMEOUT) "%s",
+			  cib_word(p->id).text);
 }
 
 /* While another node is silent corosync delivers nothing, and the supervisor cannot say that it has left */

@@ -18,6 +18,7 @@
 #include "fix_layout.h"
 #include "lib/cib/cib_graph.h"
 #include "lib/reclock_spec.h"
+#include "tools/common/text_list.h"
 #include "tools/layout/layout.h"
 
 enum role {
@@ -145,12 +146,12 @@ static void group_order_report(const struct service *s, const struct cib_primiti
 {
 	cib_findings_add(s->c->f, CIB_RULE_NOT_ORDERED, 0, "%s must start after %s in their group",
 			 shown(p->id), shown(first->id));
-	cib_findings_cure(s->c->f,
-			  "put %s before %s in the group (crm configure edit %s); with pcs: pcs "
-			  "resource group add %s %s --before %s",
-			  cib_word(first->id).text, cib_word(p->id).text,
-			  cib_word(p->group_id).text, cib_word(p->group_id).text,
-			  cib_word(first->id).text, cib_word(p->id).text);
+	fix_by_shell(
+	    s->c->f, "",
+	    text_format("put %s before %s in the group (crm configure edit %s)",
+			cib_word(first->id).text, cib_word(p->id).text, cib_word(p->group_id).text),
+	    text_format("pcs resource group add %s %s --before %s", cib_word(p->group_id).text,
+			cib_word(first->id).text, cib_word(p->id).text));
 }
 
 /* Checks that each resource of one role depends on a resource of the other */

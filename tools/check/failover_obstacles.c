@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include "lib/cib/cib_status.h"
 #include "lib/cib/link_attribute.h"
+#include "tools/common/fix_text.h"
 #include "tools/common/text_list.h"
 
 /* This score outweighs any finite stickiness, yet a mount stays when cotdb is stopped on all nodes */
@@ -28,6 +29,7 @@ static void obstacle_free(struct obstacle *o)
 {
 	free(o->what);
 	free(o->advice);
+	free(o->command);
 	free(o->crm);
 	free(o->pcs);
 	xmlFreeNode(o->missing);
@@ -72,7 +74,7 @@ static bool is_on(const xmlNode *pair, const char *name)
 
 /* ---- nodes ---- */
 
-/* Notes a node's standby or maintenance mode. pcs changes only the permanent attribute. */
+/* Notes a node's standby or maintenance mode. */
 static void mode_scan(struct simulation *s, xmlNode *pair, const char *node, bool is_transient)
 {
 	bool is_standby = is_on(pair, "standby");
@@ -82,15 +84,13 @@ static void mode_scan(struct simulation *s, xmlNode *pair, const char *node, boo
 	if (!is_on(pair, mode))
 		return;
 	o.what = text_format("%s is %s %s", node, is_standby ? "on" : "in", mode);
-	if (is_transient) {
-		o.crm = text_format("crm_attribute --node %s --name %s --lifetime reboot --delete",
-				    cib_word(node).text, mode);
-		o.pcs = text_copy(o.crm);
-	} else {
-		o.crm = text_format("crm node %s %s", is_standby ? "online" : "ready",
-				    cib_word(node).text);
-		o.pcs = text_format("pcs node un%s %s", mode, cib_word(node).text);
-	}
+	if (is_transient)
+		o.command =
+		    text_format("crm_attribute --node %s --name %s --lifetime reboot --delete",
+				cib_word(node).text, mode);
+	else
+		o.command = text_format("%s%s", is_standby ? FIX_END_STANDBY : FIX_END_MAINTENANCE,
+					cib_word(node).text);
 	obstacle_add(s, pair, o);
 }
 
@@ -128,9 +128,7 @@ static void failure_note(struct simulation *s, xmlHashTable *failures, xmlNode *
 		struct obstacle o = {
 			.class = OBSTACLE_LEFTOVER,
 			.what = text_format("%s has failed on %s", id.text, node),
-			.crm = text_format("crm resource cleanup %s %s", resource.text, where.text),
-			.pcs = text_format("pcs resource cleanup %s node=%s", resource.text,
-					   where.text),
+			.command = text_format(FIX_CLEAN_UP, resource.text, where.text),
 		};
 
 		obstacle_add(s, n, o);
@@ -193,12 +191,8 @@ static void resources_scan(struct simulation *s, const xmlNode *resources)
 			continue;
 		o.what =
 		    text_format("%s is %s", id, is_maintenance ? "in maintenance" : "not managed");
-		o.crm = is_maintenance
-			    ? text_format("crm resource maintenance %s off", cib_word(id).text)
-			    : text_format("crm resource manage %s", cib_word(id).text);
-		o.pcs = is_maintenance
-			    ? text_format("pcs resource meta %s maintenance=", cib_word(id).text)
-			    : text_format("pcs resource manage %s", cib_word(id).text);
+		o.command = text_format(FIX_DELETE_META("%s") "%s", attr_of(pair, "name"),
+					cib_word(id).text);
 		obstacle_add(s, pair, o);
 	}
 }
@@ -238,9 +232,9 @@ static void constraint_scan(struct simulation *s, xmlNode *constraint)
 		/* The rule is probably right, and the node is not */
 		o.advice = text_format("compare the rule of %s with the nodes' attribute %s", id,
 				       attribute);
-	} else {
-		o.crm = text_format("crm configure delete %s", cib_word(id).text);
-		o.pcs = text_format("pcs constraint delete %s", cib_word(id).text);
+	} else if (cib_word(id).text[0] != '\'') { /* no valid id has anything to quote */
+		o.command = text_format("cibadmin --delete --xml-text '<%s id=\"%s\"/>'",
+					(const char *)constraint->name, cib_word(id).text);
 	}
 	obstacle_add(s, constraint, o);
 }
@@ -317,8 +311,10 @@ static void colocation_add(struct simulation *s, const struct cib_primitive *p,
 	o.crm = text_format("crm configure colocation %s %s: %s%s%s %s", cib_word(name).text,
 			    is_mandatory ? "inf" : score, cib_word(id).text, has_role ? ":" : "",
 			    has_role ? role : "", cib_word(other).text);
-	o.pcs = text_format("pcs constraint colocation add %s%s%s with %s %s", has_role ? role : "",
-			    has_role ? " " : "", cib_word(id).text, cib_word(other).text, score);
+	/* pcs 1.0 takes a score only with its name */
+	o.pcs = text_format("pcs constraint colocation add %s%s%s with %s score=%s",
+			    has_role ? role : "", has_role ? " " : "", cib_word(id).text,
+			    cib_word(other).text, score);
 	obstacle_add(s, NULL, o);
 	free(name);
 }
@@ -363,11 +359,14 @@ static size_t length_of(const char *text)
 void obstacles_name_fix(const struct simulation *s, struct cib_findings *f)
 {
 	char advice[CIB_TEXT_SIZE] = "", crm[CIB_TEXT_SIZE] = "", pcs[CIB_TEXT_SIZE] = "";
+	char *commands;
 	size_t free_bytes = CIB_TEXT_SIZE - 64;
 	bool has_reason = false; /* somebody or something has put an obstacle there */
 
 	for (const struct obstacle *o = s->obstacles; o < s->obstacles + s->n_obstacles; o++) {
-		size_t len = length_of(o->advice) + length_of(o->crm) + length_of(o->pcs);
+		const char *for_crm = o->command != nullptr ? o->command : o->crm;
+		const char *for_pcs = o->command != nullptr ? o->command : o->pcs;
+		const size_t len = length_of(o->advice) + length_of(for_crm) + length_of(for_pcs);
 
 		if (!o->is_lifted || len > free_bytes)
 			continue;
@@ -375,15 +374,16 @@ void obstacles_name_fix(const struct simulation *s, struct cib_findings *f)
 		has_reason |= o->class != OBSTACLE_MISSING;
 		if (o->advice != NULL && strstr(advice, o->advice) == NULL)
 			text_append(advice, "; ", o->advice);
-		text_append(crm, " && ", o->crm);
-		text_append(pcs, " && ", o->pcs);
+		text_append(crm, " && ", for_crm);
+		text_append(pcs, " && ", for_pcs);
 	}
-	if (crm[0] == '\0')
+	commands = fix_for_shell(crm, pcs);
+	if (commands[0] == '\0')
 		cib_findings_cure(f, "%s", advice);
 	else if (!has_reason)
-		cib_findings_cure(f, "%s%s%s; with pcs: %s", advice, advice[0] != '\0' ? ": " : "",
-				  crm, pcs);
+		cib_findings_cure(f, "%s%s%s", advice, advice[0] != '\0' ? ": " : "", commands);
 	else
-		cib_findings_cure(f, "%s%swhen the reason for that is gone: %s; with pcs: %s",
-				  advice, advice[0] != '\0' ? "; " : "", crm, pcs);
+		cib_findings_cure(f, "%s%swhen the reason for that is gone: %s", advice,
+				  advice[0] != '\0' ? "; " : "", commands);
+	free(commands);
 }

@@ -26,7 +26,8 @@ struct obstacle {
 	enum obstacle_class class;
 	char *what;
 	char *advice;	  /* a fix that is not a command; may be NULL */
-	char *crm, *pcs;  /* the commands that remove it; NULL: there are none */
+	char *command;	  /* of Pacemaker, which removes it; NULL: there is none */
+	char *crm, *pcs;  /* or else those of the shells */
 	bool is_lifted;	  /* the next trial is without it */
 	xmlNode *missing; /* the constraint that lifts an OBSTACLE_MISSING */
 };

@@ -5,6 +5,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include "tools/common/fix_text.h"
 #include "tools/common/text_list.h"
 #include "tools/layout/layout.h"
 
@@ -14,19 +15,42 @@ static const char *name_of(const char *id)
 	return id != NULL ? id : "NAME";
 }
 
-/* Takes the plan, which has one object. A command that is cut off might do something else. */
-static void fix_by_plan(struct cib_findings *f, struct layout_plan *plan)
+void fix_by_shell(struct cib_findings *f, const char *before, char *crm, char *pcs)
 {
-	char *problem = layout_problem(plan, LAYOUT_PCS),
-	     *crm = layout_command(plan->object[0], LAYOUT_CRM),
-	     *pcs = layout_command(plan->object[0], LAYOUT_PCS),
-	     *fix = text_format("%s; with pcs: %s", crm, pcs);
+	char *fix = fix_for_shell(crm, pcs);
+	const bool fits = strlen(before) + strlen(fix) < CIB_FIX_SIZE;
 
-	if (problem == NULL && strlen(fix) < CIB_TEXT_SIZE)
-		cib_findings_cure(f, "%s", fix);
+	cib_findings_cure(f, "%s%s", before, !fits && command_exists("crm") ? crm : fix);
 	free(fix);
 	free(pcs);
 	free(crm);
+}
+
+void fix_add_monitor(struct cib_findings *f, const char *primitive, int interval_s, int timeout_s,
+		     bool is_fenced)
+{
+	const struct cib_word id = cib_word(primitive);
+	char *on_fail = is_fenced
+			    ? text_format(" && crm configure set %s.monitor.on-fail fence", id.text)
+			    : text_copy("");
+
+	fix_by_shell(f, "",
+		     text_format("crm configure monitor %s %ds:%ds%s", id.text, interval_s,
+				 timeout_s, on_fail),
+		     text_format("pcs resource op add %s monitor interval=%ds timeout=%ds%s",
+				 id.text, interval_s, timeout_s,
+				 is_fenced ? " on-fail=fence" : ""));
+	free(on_fail);
+}
+
+/* Takes the plan, which has one object */
+static void fix_by_plan(struct cib_findings *f, struct layout_plan *plan)
+{
+	char *problem = layout_problem(plan, LAYOUT_PCS);
+
+	if (problem == NULL)
+		fix_by_shell(f, "", layout_command(plan->object[0], LAYOUT_CRM),
+			     layout_command(plan->object[0], LAYOUT_PCS));
 	free(problem);
 	layout_free(plan);
 }
@@ -79,7 +103,8 @@ static char *replacement_commands(const struct layout_plan *plan, enum layout_to
 	for (size_t i = plan->n; i-- > 1 && strlen(all) < CIB_FIX_SIZE;) {
 		char *one = layout_command(plan->object[i], tool), *rest = all;
 
-		all = text_format("%s && %s", one, rest);
+		/* For pcs, a rule is two commands with || between them */
+		all = text_format(tool == LAYOUT_PCS ? "(%s) && %s" : "%s && %s", one, rest);
 		free(rest);
 		free(one);
 	}
@@ -89,14 +114,11 @@ static char *replacement_commands(const struct layout_plan *plan, enum layout_to
 
 void fix_replace_order(struct cib_findings *f, const struct layout_plan *plan)
 {
-	char *problem = layout_problem(plan, LAYOUT_PCS),
-	     *crm = replacement_commands(plan, LAYOUT_CRM),
-	     *pcs = replacement_commands(plan, LAYOUT_PCS);
+	char *problem = layout_problem(plan, LAYOUT_PCS);
 
 	if (problem == NULL)
-		cib_findings_cure(f, "%s; with pcs: %s", crm, pcs);
-	free(pcs);
-	free(crm);
+		fix_by_shell(f, "", replacement_commands(plan, LAYOUT_CRM),
+			     replacement_commands(plan, LAYOUT_PCS));
 	free(problem);
 }
 

@@ -8,6 +8,10 @@
 
 #include "findings.h"
 
+/* For what only a shell can do in a line. Takes crm and pcs. */
+void fix_by_shell(struct cib_findings *f, const char *before, char *crm, char *pcs);
+void fix_add_monitor(struct cib_findings *f, const char *primitive, int interval_s, int timeout_s,
+		     bool is_fenced);
 /* kind: "Mandatory" or "Optional" */
 void fix_add_order(struct cib_findings *f, const char *kind, const char *first, const char *then);
 void fix_add_stop_order(struct cib_findings *f, const char *first, const char *then);

@@ -106,12 +106,10 @@ static void difference_name_fix(const struct cib_primitive *p, enum option_id id
 
 	if (id != OPTION_recovery_lock && id != OPTION_port)
 		return;
-	cib_findings_cure(
-	    f,
-	    "a restarted node cannot join the others, so restart all nodes at once, which "
-	    "disconnects the clients: crm_resource --restart -r %s; with pcs: pcs "
-	    "resource restart %s",
-	    clone.text, clone.text);
+	cib_findings_cure(f,
+			  "a restarted node cannot join the others, so restart all nodes at once, "
+			  "which disconnects the clients: crm_resource --restart -r %s",
+			  clone.text);
 }
 
 static void option_compare(const struct cib_primitive *p, enum option_id id,

@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+#include "tools/common/fix_text.h"
 
 static const struct {
 	const char *name;
@@ -112,11 +113,10 @@ void check_systemd(const struct cib *cib, const char *directory, uint32_t nodeid
 		return;
 	cib_findings_add(f, CIB_RULE_SYSTEMD_STARTS, nodeid, "%s", all + 1);
 	if (strstr(end, " winbind") != NULL && smbd != NULL)
-		(void)snprintf(
-		    instead, sizeof(instead),
-		    "; then, if you have domain users, let Pacemaker start winbindd: crm resource "
-		    "param %s set winbindd true; with pcs: pcs resource update %s winbindd=true",
-		    cib_word(smbd->id).text, cib_word(smbd->id).text);
+		(void)snprintf(instead, sizeof(instead),
+			       "; then, if you have domain users, let Pacemaker start "
+			       "winbindd: " FIX_SET_PARAMETER("winbindd", "true") "%s",
+			       cib_word(smbd->id).text);
 	cib_findings_cure(f, "%s%s%s%s%s%s", *end != '\0' ? "systemctl disable --now" : "", end,
 			  *end != '\0' && *leave != '\0' ? "; " : "",
 			  *leave != '\0' ? "systemctl disable" : "", leave, instead);

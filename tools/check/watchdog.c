@@ -11,6 +11,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include "tools/common/fix_text.h"
 
 #define VARIABLE	"SBD_WATCHDOG_TIMEOUT="
 #define DEVICE_MARGIN_S 5U /* as crmsh chooses it */
@@ -57,11 +58,8 @@ static void property_advise(const struct cib *cib, const char *name, uint64_t ms
 			    struct cib_findings *f)
 {
 	const struct cib_fencing_option o = cib_fencing_option(cib, name);
-	char pair[80];
 
-	(void)snprintf(pair, sizeof(pair), "%s=%" PRIu64 "s", o.name, (ms + 999) / 1000);
-	cib_findings_cure(f, "crm configure property %s; with pcs: pcs property set %s", pair,
-			  pair);
+	cib_findings_cure(f, FIX_SET_PROPERTY("%s", "%" PRIu64 "s"), o.name, (ms + 999) / 1000);
 }
 
 static unsigned int device_sync_s(const struct cib_corosync *corosync)

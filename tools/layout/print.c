@@ -381,13 +381,13 @@ static void pcs_rule(struct line *l, const struct layout_object *o)
 	line_break(l);
 }
 
-/* pcs 0.11 wants the expression as several words, for which 0.12 has a warning */
+/* pcs 0.11.5 takes the expression only as several words. 0.12 deprecates that, and 1.0 refuses it (its change log). */
 static void pcs_location(struct line *l, const struct layout_object *o)
 {
+	pcs_rule(l, o);
+	word(l, "%s %s %s", o->attribute, o->comparison, o->value);
+	put(l, "2>/dev/null ||");
 	if (!l->is_alone) {
-		pcs_rule(l, o);
-		word(l, "%s %s %s", o->attribute, o->comparison, o->value);
-		put(l, "2>/dev/null ||");
 		fputs("\n" INDENT, l->out);
 		l->column = strlen(INDENT);
 	}

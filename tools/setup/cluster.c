@@ -197,7 +197,7 @@ static void cotdb_check(struct setup *s)
 	if (s->is_cotdb_active)
 		return;
 	if (cotdb != NULL && cotdb->is_stopped)
-		setup_refuse(s, "cotdb is stopped; start it with crm resource start %s",
+		setup_refuse(s, "cotdb is stopped; start it with " FIX_START "%s",
 			     attr_of(cotdb->xml, "id"));
 	else if (!cluster_node_is_ready(cib_node_named(s->cib, s->node)))
 		setup_refuse(s,

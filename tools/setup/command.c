@@ -129,23 +129,6 @@ char *file_text(const char *path)
 	return text;
 }
 
-bool command_exists(const char *name)
-{
-	const char *path = getenv("PATH");
-
-	while (path != NULL && *path != '\0') {
-		size_t len = strcspn(path, ":");
-		char *file = text_format("%.*s/%s", (int)len, path, name);
-		bool is_there = access(file, X_OK) == 0;
-
-		free(file);
-		if (is_there)
-			return true;
-		path += len + (path[len] == ':');
-	}
-	return false;
-}
-
 bool texts_have_name(const struct texts *list, const char *name)
 {
 	for (size_t i = 0; i < list->n; i++)

@@ -57,7 +57,7 @@ static void file_ids_compare(struct setup *s, const struct layout_pair *wanted, 
 	} else if (!is_same(now, value)) {
 		char *line = text_format(
 		    "registry: [global] lacks \"%s = %s\", but file ids must not change while smbd "
-		    "runs; to add it, stop smbd with crm resource stop, and run setup again",
+		    "runs; to add it, stop smbd's resource on all nodes, and run setup again",
 		    wanted->name, value);
 
 		texts_add_once(&s->kept, line);

@@ -31,6 +31,7 @@
 #include "lib/status/field.h"
 #include "tools/change/address_config.h"
 #include "tools/common/domain_dns.h"
+#include "tools/common/fix_text.h"
 #include "tools/common/progress.h"
 #include "tools/common/service_address.h"
 #include "tools/common/text_list.h"
@@ -476,7 +477,6 @@ struct command_file {
 struct command_file command_file_open(const char *text);
 /* The caller frees the result. NULL, with errno: the file cannot be read. */
 char *file_text(const char *path);
-bool command_exists(const char *name);
 void texts_add_once(struct texts *list, const char *text);
 /* As texts_add_once(), for a list that may have some texts for each share */
 void kept_add_once(struct setup *s, const char *text);

@@ -99,7 +99,7 @@ static void stop_plan(struct setup *s, const struct texts *own)
 static char *followers_advice(const struct cib *cib)
 {
 	struct texts ids = { .n = 0 };
-	char *all, *advice;
+	char *all, *crm, *pcs, *advice;
 
 	for (size_t i = 0; i < cib->n_primitives; i++)
 		if (cib_is_follower(&cib->primitives[i]))
@@ -107,10 +107,12 @@ static char *followers_advice(const struct cib *cib)
 	if (ids.n == 0)
 		return NULL;
 	all = texts_join(&ids, " ");
-	advice =
-	    text_format("crm resource stop %s && crm_resource --wait && crm configure delete %s; "
-			"with pcs: for id in %s; do pcs resource delete $id; done",
-			all, all, all);
+	crm = text_format(
+	    "crm resource stop %1$s && crm_resource --wait && crm configure delete %1$s", all);
+	pcs = text_format("for id in %s; do pcs resource delete $id; done", all);
+	advice = fix_for_shell(crm, pcs);
+	free(pcs);
+	free(crm);
 	free(all);
 	texts_free(&ids);
 	return advice;

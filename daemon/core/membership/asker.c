@@ -39,7 +39,7 @@ bool asker_text(const struct core *c, struct pnn pnn, char *text, size_t size)
 	if (c->membership->lacks_fencer)
 		snprintf(text, size,
 			 "Pacemaker does not run on this node: see cotdb status on another one, "
-			 "or start it: crm cluster start");
+			 "or start it: systemctl start pacemaker");
 	else if (veto != NULL)
 		veto_text(veto, name, core_node_is_in_ring(c, pnn), text, size);
 	return !asker_may_ask(c, pnn);

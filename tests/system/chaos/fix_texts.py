@@ -13,7 +13,8 @@ TABLES = {"tools/cotdb/health/problems.def": ("health", "PROBLEM", 3),
           "lib/veto.def": ("veto", "VETO", 2)}
 # Where else fixes are written, also in place of a row's
 OTHERS = ("tools/cotdb/health/*", "tools/picture/*", "tools/check/*", "tools/verify/*", "lib/cib/cib_rules.c",
-          "lib/reason.def", "lib/veto.c", "daemon/engine/waits/waits.c", "daemon/engine/clients/answer.def")
+          "lib/reason.def", "lib/veto.c", "daemon/engine/waits/waits.c", "daemon/engine/clients/answer.def",
+          "tools/common/fix_text.h")
 STRINGS = re.compile(r"""/\*.*?\*/|'(?:\\.|[^'\\])'|((?:"(?:\\.|[^"\\])*"\s*)+)""", re.S)
 
 
@@ -59,8 +60,10 @@ COMMAND = re.compile(rf"""(?<![\w/.:-])(?:
     | (?!(?:add|and|or|with|without|use|raise|longer|reboot|rule|cotdbd)\ ) [a-z][\w-]+\ --?[A-Za-z0-9][\w-]*
     | crm_\w+ | corosync-(?:\w+tool|keygen) | testparm | findmnt | getent | klist | id(?=\ (?:USER|smbuser))
     )(?![\w-])""", re.X)
+# In these, a value before the next option is no program
+ARGUMENTS = re.compile(r"(crm_(?:attribute|resource|standby) --?[\w-]+)(?:(?: [\w%][\w%-]*)? --?[\w-]+)*")
 
 
 def commands(text: str) -> set[str]:
     """Each is shortened to its program, and its subcommand or first option."""
-    return set(COMMAND.findall(text))
+    return set(COMMAND.findall(ARGUMENTS.sub(r"\1", text)))

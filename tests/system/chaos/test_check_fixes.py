@@ -24,14 +24,13 @@ SMB_CONF = "/etc/samba/smb.conf"
 
 # ---- resources ------------------------------------------------------------------------------------------------
 
-@case("resources", "resource-blocked", "crm resource cleanup")
+@case("resources", "resource-blocked", "crm_resource --cleanup")
 def _(r):
-    """agent/fixes-served types the same fix into pcs, for resource-failed"""
     r.c.set_monitor("p_ip1", "on-fail", "block")
     r.c.set_monitor("p_ip1", "interval", "2s", wait=True)
     holder = int(r.c.alias(smbd.where(smbd.ADDRESSES[0]))[4:])
     r.c.sh(holder, f"ip address del {smbd.ADDRESSES[0]}/24 dev eth0")
-    r.do(r.fix("resource-blocked", "p_ip1"), "crm resource [^;]*")
+    r.do(r.fix("resource-blocked", "p_ip1"), "crm_resource .*")
     r.expect_mended("resource-blocked")
     r.c.set_monitor("p_ip1", "on-fail", "restart")
     r.c.set_monitor("p_ip1", "interval", "10s")
@@ -48,22 +47,21 @@ def _(r):
     r.c.sh(holder, "umount " + own)
 
 
-@case("resources", "systemd-starts", "systemctl disable", "crm resource param", "pcs resource update")
+@case("resources", "systemd-starts", "systemctl disable", "crm_resource -p")
 def _(r):
     """No systemd runs in a node. Debian's systemctl changes the node's files without it, but can stop nothing."""
     shutil.copy("/usr/bin/systemctl", f"{base.SANDBOX}/nodes/node1/root/tmp/systemctl")
     offline = "/tmp/systemctl --root=/"
-    for shell in "crm", "pcs":
-        r.c.sh(1, f"crm_resource -r p_smbd -d winbindd && {offline} enable smbd nmbd winbind ctdb")
-        fix = r.fix("systemd-starts", "smbd nmbd winbind ctdb")
-        r.enter(1, r.part(fix, "systemctl [^;]*").replace("systemctl", "SYSTEMD_OFFLINE=1 PATH=/tmp:$PATH systemctl")
-                .replace(" --now", ""))
-        r.c.settle()
-        assert "winbindd" not in samba_servers(r.c, 1)
-        r.do(fix, shell + " resource [^;]*")
-        r.c.settle()
-        r.expect_mended("systemd-starts")
-        assert "winbindd" in samba_servers(r.c, 1)
+    r.c.sh(1, f"crm_resource -r p_smbd -d winbindd && {offline} enable smbd nmbd winbind ctdb")
+    fix = r.fix("systemd-starts", "smbd nmbd winbind ctdb")
+    r.enter(1, r.part(fix, "systemctl [^;]*").replace("systemctl", "SYSTEMD_OFFLINE=1 PATH=/tmp:$PATH systemctl")
+            .replace(" --now", ""))
+    r.c.settle()
+    assert "winbindd" not in samba_servers(r.c, 1)
+    r.do(fix, "crm_resource .*")
+    r.c.settle()
+    r.expect_mended("systemd-starts")
+    assert "winbindd" in samba_servers(r.c, 1)
 
 
 @case("resources", "old-resource", "crm resource stop", "crm_resource --wait", "crm configure delete")
@@ -89,21 +87,20 @@ def change_unnoticed(r, name, value):
     return r.fix("not-in-force", name, value)
 
 
-@case("resources", "not-in-force", "crm node standby", "crm node online", "pcs node standby", "pcs node unstandby")
+@case("resources", "not-in-force", "crm_standby --update", "crm_standby --delete")
 def _(r):
     """The admin goes on to the next node as soon as the command returns, so this one has to serve by then"""
-    for shell, value in ("crm", "8s"), ("pcs", "9s"):
-        fix = change_unnoticed(r, "lock_timeout", value)
-        for k in r.everybody():
-            r.do(fix, shell + " node [^;]*", NODE=r.c.name(k))
-            assert r.can_work(k, r.address(k))
-        r.expect_mended("not-in-force")
+    fix = change_unnoticed(r, "lock_timeout", "8s")
+    for k in r.everybody():
+        r.do(fix, "crm_standby .*", NODE=r.c.name(k))
+        assert r.can_work(k, r.address(k))
+    r.expect_mended("not-in-force")
 
 
-@case("resources", "not-in-force", "crm_resource --restart", "pcs resource restart")
+@case("resources", "not-in-force", "crm_resource --restart")
 def _(r):
-    for command, port in ("crm_resource [^;]*", "4380"), ("pcs .*", "4379"):
-        r.do(change_unnoticed(r, "port", port), command)
+    for port in "4380", "4379":
+        r.do(change_unnoticed(r, "port", port), "crm_resource .*")
         r.expect_mended("not-in-force")
 
 
@@ -181,15 +178,14 @@ CIB_FAULTS = {
     "no-fencing-device": (FENCING, "class stonith", "cibadmin --create --scope resources --xml-file /tmp/fencing")}
 
 
-@case("settings", "no-fencing-device", "crm resource start", "pcs stonith enable")
+@case("settings", "no-fencing-device", "crm_resource --meta")
 def _(r):
-    for command in r"crm resource start \w+", "pcs .*":
-        r.c.stop_resource("fencing", wait=True)
-        r.do(r.fix("no-fencing-device", "the resource fencing is stopped"), command)
-        r.expect_mended("no-fencing-device")
+    r.c.stop_resource("fencing", wait=True)
+    r.do(r.fix("no-fencing-device", "the resource fencing is stopped"), "crm_resource .*")
+    r.expect_mended("no-fencing-device")
 
 
-@case("settings", " ".join(CIB_FAULTS) + " bad-parameter open-setting", "crm ra info", "cibadmin --query")
+@case("settings", " ".join(CIB_FAULTS) + " bad-parameter open-setting", "cibadmin --query")
 def _(r):
     """In maintenance, so that Pacemaker acts only on what is left in the end"""
     manage = make(r, "maintenance")
@@ -200,7 +196,7 @@ def _(r):
         r.c.sh(1, repair)
         r.expect_gone(*rules.split())
     r.c.sh(1, parameter("lock_timeout", "soon"))
-    r.do(r.fix("bad-parameter"), r"crm ra info \S+", shows="lock_timeout")
+    r.fix("bad-parameter", "lock_timeout", "ocf_cotdb_cotdbd")
     r.c.sh(1, "crm_resource -r p_cotdb -d lock_timeout")
     r.c.sh(1, """cibadmin --create --scope crm_config --xml-text '<cluster_property_set id="later" score="9">
         <rule id="later-rule" score="1"><date_expression id="later-date" operation="gt" start="2099-01-01"/></rule>
@@ -401,10 +397,10 @@ def advice(r, name, like):
 @OF_HEALTH.add("settings", "config-error config-warning failover-blocked failover-quorum maintenance")
 def _(r):
     for name, fault, command in (
-            ("config-error", lambda: r.c.set_operation("p_cotdb", "stop", "on-fail", "block"), "crm configure set"),
-            ("config-warning", lambda: r.c.set_property("no-quorum-policy", "ignore"), "crm configure property"),
+            ("config-error", lambda: r.c.set_operation("p_cotdb", "stop", "on-fail", "block"), "cibadmin --modify"),
+            ("config-warning", lambda: r.c.set_property("no-quorum-policy", "ignore"), "crm_attribute --name"),
             ("failover-blocked", lambda: r.c.sh(1, f"crm_resource -B -r p_ip1 -N {r.c.name(2)}"),
-             "crm configure delete")):
+             "cibadmin --delete")):
         fault()
         r.do(advice(r, name, command), command + "[^;]*")
         r.expect_fixed(1, name)
@@ -418,7 +414,7 @@ def _(r):
     r.do(fix, "corosync-cfgtool -R")
     r.expect_fixed(1, "failover-quorum")
     make(r, "maintenance")
-    r.do(advice(r, "maintenance", "when the maintenance is finished"), "crm configure property [^;]*")
+    r.do(advice(r, "maintenance", "when the maintenance is finished"), "crm_attribute .*")
     r.expect_fixed(1, "maintenance")
 
 

@@ -22,7 +22,6 @@ CASES = [(cases.kind, case) for cases in (test_fixes.CASES, test_check_fixes.CAS
          for case in cases]
 
 CANNOT_RUN = {
-    "crm cluster start": "it needs ssh and systemd in the nodes; the same fix's cotdb confirm-off is tried",
     "journalctl --since": "no node has a journal; with a log_file, health prints tail instead, which is tried",
     "klist": "it belongs to the admin's own Kerberos tools",
     "check/fileid-source": "it needs a shared disk",

@@ -67,14 +67,14 @@ def _(r):
     r.follow("smbd-disabled", ask=2)
 
 
-@case("samba", "address-disabled address-down", "crm resource start", "pcs resource enable")
+@case("samba", "address-disabled address-down", "crm_resource --meta")
 def _(r):
     """It is critical only when all addresses are stopped"""
     r.c.stop_resource("p_ip1", wait=True)
     r.named(2, "address-disabled", detail="p_ip1")
     r.c.stop_resource("p_ip2", wait=True)
     problem = r.read(2, "address-down", detail="p_ip1")
-    r.enter(1, r.part(problem["advice"], "pcs resource enable") + " " + problem["command"].split()[-1])
+    r.type(1, problem)
     r.follow("address-disabled", ask=2, detail="p_ip2")
     r.expect_fixed(2, "address-down")
 
@@ -315,7 +315,7 @@ def _(r):
     r.diagnose("cluster-down", "p_cotdb", then=lambda: (mend(), r.c.clean_up()))
 
 
-@case("processes", "cluster-down", "crm resource start")
+@case("processes", "cluster-down", "crm_resource --meta")
 def _(r):
     r.c.stop_resource("c_cotdb", wait=True)
     r.follow("cluster-down")

@@ -43,25 +43,25 @@ def daemon_dies(r, veto, forbid):
     follow(r, veto)
 
 
-@case("vetoes", "fencing-disabled", "crm_attribute -D", "crm configure property")
+@case("vetoes", "fencing-disabled", "crm_attribute -D", "crm_attribute -n")
 def _(r):
     node_is_lost(r, "fencing-disabled", "crm_attribute --name stonith-enabled -v false")
     recover(r)
 
 
-@case("vetoes", "maintenance-mode", "crm configure property")
+@case("vetoes", "maintenance-mode", "crm_attribute -n")
 def _(r):
     node_is_lost(r, "maintenance-mode", "crm_attribute --name maintenance-mode -v true")
     recover(r)
 
 
-@case("vetoes", "node-maintenance", "crm node ready")
+@case("vetoes", "node-maintenance", "crm_attribute -D")
 def _(r):
     daemon_dies(r, "node-maintenance", f"crm_attribute --node {r.c.name(2)} --name maintenance -v on")
     recover(r)
 
 
-@case("vetoes", "nothing-managed", "crm resource manage")
+@case("vetoes", "nothing-managed", "crm_resource --meta")
 def _(r):
     default = "crm_attribute --type rsc_defaults --name is-managed"
     configure(r.c, 1, f"for ip in p_ip1 p_ip2; do crm_resource --ban -r $ip -N {r.c.name(2)}; done")
@@ -69,7 +69,7 @@ def _(r):
     recover(r, default + " --delete && crm_resource --clear -r p_ip1 && crm_resource --clear -r p_ip2")
 
 
-@case("vetoes", "unmanaged", "crm resource manage")
+@case("vetoes", "unmanaged", "crm_resource --meta")
 def _(r):
     daemon_dies(r, "unmanaged", MANAGED("c_cotdb", "false"))
     recover(r)
@@ -91,7 +91,7 @@ def _(r):
     recover(r, """cibadmin --delete --xml-text '<cluster_property_set id="at"/>'""")
 
 
-@case("vetoes", "daemon-stopped", "crm node online")
+@case("vetoes", "daemon-stopped", "crm_standby -D")
 def _(r):
     """The daemon dies while it is not managed, and a refresh then finds it stopped"""
     name = r.c.name(2)
@@ -99,7 +99,7 @@ def _(r):
     make(r, "engine-and-supervisor", 2)
     configure(r.c, 1, f"crm_standby -N {name} -v on && crm_resource --refresh --resource c_cotdb --node {name}")
     configure(r.c, 1, MANAGED("c_cotdb", "true"))
-    follow(r, "daemon-stopped", r"crm node online \S+", fenced=False)
+    follow(r, "daemon-stopped", "crm_standby [^,]*", fenced=False)
     recover(r)
 
 

@@ -56,7 +56,7 @@ def test_join():
         credentials(c, "plain")
         assert "net ads join has failed" in answer(c, 1, join + " --yes", 1)["error"]["text"]
         problems = health_problems(c, 1)
-        assert join in str(problems["setup-unfinished"]) and "crm resource start" not in str(problems)
+        assert join in str(problems["setup-unfinished"]) and "target-role" not in str(problems)
 
         typed = c.start(1, f"script -qec '{SETUP} --join {REALM.lower()} --yes' /dev/null")
         said = ""

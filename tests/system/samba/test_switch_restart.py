@@ -88,7 +88,7 @@ def test_switch_restart(cluster):
     wait_problems(c, 2, "config-warning")
 
     watches = [Watch(c, k) for k in NODES]
-    c.sh(1, findings(c, "address-retry")[0]["cure"].partition("; with pcs")[0])
+    c.sh(1, findings(c, "address-retry")[0]["cure"])
     assert answer(c, 1, SETUP + " --yes")["plan"] == ["Pacemaker: set the meta attribute failure-timeout on p_ip3"]
     c.settle()
     assert changes(watches, ADDRESSES) == [] and findings(c, "address-retry") == []
@@ -106,7 +106,7 @@ def test_switch_restart(cluster):
         forget(watches)
         warning, _, commands = findings(c, "address-link-check")[0]["cure"].partition(": ")
         assert "resets its clients" in warning
-        c.change(commands.split("; with pcs: ")[one == "p_ip3"], wait=True)
+        c.change(commands, wait=True)
         assert [other for other in ADDRESSES if changes(watches, [other])] == [one]
     assert findings(c, "address-link-check") == []
     wait_problems(c, 2)

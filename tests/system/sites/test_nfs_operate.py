@@ -182,7 +182,7 @@ def check_rules(c):
     rules = ["failure-spreads", "not-ordered", "not-placed", "start-retry"]
     assert sorted(one["rule"] for one in found) == sorted(2 * rules)
     for one in found:
-        c.sh(1, one["cure"].split("; with pcs: ")["p_ip2_nfs" in one["text"]])
+        c.sh(1, one["cure"].split("; with pcs: ")[-1 if "p_ip2_nfs" in one["text"] else 0])
     c.sh(1, f"mkdir /clusterfs/other && cp {EXPORTS} /clusterfs/other")
     c.set_parameter("p_ip2_nfs", "exports", "/clusterfs/other/exports.conf")
     assert [one["rule"] for one in findings(c)] == ["nfs-directories"]

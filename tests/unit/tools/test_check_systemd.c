@@ -90,8 +90,7 @@ static void test_services(void **state)
 	expect_found(
 	    COTDB SMBD, "smbd nmbd winbind",
 	    "systemctl disable --now smbd nmbd winbind; then, if you have domain users, let "
-	    "Pacemaker start winbindd: crm resource param b set winbindd true; with pcs: "
-	    "pcs resource update b winbindd=true");
+	    "Pacemaker start winbindd: crm_resource -p winbindd -v true -r b");
 	expect_found(COTDB BOTH, "smbd nmbd winbind", "systemctl disable --now smbd nmbd winbind");
 	file_remove("unit"); /* the package is removed, its links are left */
 	expect_found(COTDB SMBD, NULL, NULL);

@@ -143,7 +143,7 @@ static void the_table_of_check_agrees(void **state)
 		/* clang-format off */
 		{ CIB_RULE_NO_MONITOR, "interval=" LAYOUT_TEXT(LAYOUT_MONITOR_S) "s" },
 		{ CIB_RULE_START_RETRY, "failure-timeout=" LAYOUT_FAILURE_TIMEOUT " " },
-		{ CIB_RULE_NO_STICKINESS, "resource-stickiness=" LAYOUT_STICKINESS ";" },
+		{ CIB_RULE_NO_STICKINESS, "resource-stickiness --update " LAYOUT_STICKINESS },
 		{ CIB_RULE_FILESYSTEM_MONITOR, "interval=" LAYOUT_TEXT(LAYOUT_MOUNT_MONITOR_S)
 		  "s timeout=" LAYOUT_TEXT(LAYOUT_MOUNT_TIMEOUT_S) "s'" },
 		/* clang-format on */

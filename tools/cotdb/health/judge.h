@@ -4,6 +4,7 @@
 #define COTDB_HEALTH_JUDGE_H
 
 #include "health.h"
+#include "tools/common/fix_text.h"
 #include "tools/picture/picture.h"
 
 /* Shorter waits happen in a healthy cluster under load */
@@ -49,8 +50,8 @@ static inline struct instance instance_disabled(json *resource)
 {
 	return (struct instance){ .for_ms = field_number(resource, "stopped_ms", 0),
 				  .word = field_text(resource, "resource", NULL),
-				  .advice = "start it (with pcs: pcs resource enable)",
-				  .command = "crm resource start RESOURCE" };
+				  .advice = "start it",
+				  .command = FIX_START "RESOURCE" };
 }
 
 /* Reports something that is not known, as "WHAT: WHY" */

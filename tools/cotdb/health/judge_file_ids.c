@@ -16,7 +16,7 @@ void ids_report(struct judge *j, struct instance one, const char *change)
 				   change);
 
 	one.advice = advice;
-	one.command = "crm resource stop RESOURCE";
+	one.command = FIX_STOP "RESOURCE";
 	one.word = field_text(j->facts, "pacemaker.smbd.resource", NULL);
 	problem_add(j, PROBLEM_FILES_DIFFER, one);
 	free(advice);

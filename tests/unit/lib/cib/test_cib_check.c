@@ -221,7 +221,6 @@ static void each_rule(void **state)
 	}
 }
 
-/* pcs makes an operation anew of the options that it is given, so it has to be given all */
 static void cures_of_operations(void **state)
 {
 	static const struct {
@@ -230,13 +229,12 @@ static void cures_of_operations(void **state)
 		const char *cure;
 	} cases[] = {
 		{ " on-fail=\"fence\"", "", CIB_RULE_MONITOR_ON_FAIL,
-		  "crm configure set p_cotdb.monitor.on-fail fence; with pcs: pcs resource update "
-		  "p_cotdb op monitor interval=10s timeout=20s on-fail=fence" },
+		  "cibadmin --modify --xml-text '<op id=\"p_cotdb-monitor-10s\" "
+		  "on-fail=\"fence\"/>'" },
 		{ "timeout=\"60s\" id=\"p_cotdb-stop-0s\"",
 		  "timeout=\"7s\" on-fail=\"fence\" id=\"p_cotdb-stop-0s\"", CIB_RULE_STOP_TIMEOUT,
-		  "crm configure set p_cotdb.stop.timeout 26s; with pcs: pcs resource update "
-		  "p_cotdb op stop interval=0s on-fail=fence timeout=26s" },
-		/* what pcs would change besides */
+		  "cibadmin --modify --xml-text '<op id=\"p_cotdb-stop-0s\" timeout=\"26s\"/>'" },
+		/* one of several */
 		{ "on-fail=\"fence\" id=\"p_cotdb-monitor-10s\"/>",
 		  "id=\"one\"/><op name=\"monitor\" interval=\"60s\" "
 		  "on-fail=\"fence\" id=\"two\"/>",
@@ -265,10 +263,10 @@ static void quorum_policy(void **state)
 		{ "", "", NULL },
 		{ POLICY("freeze"), DLM, NULL },
 		{ POLICY("suicide"), DLM, NULL },
-		{ POLICY("ignore"), "", "pcs property set no-quorum-policy=stop" },
-		{ POLICY("ignore"), DLM, "pcs property set no-quorum-policy=freeze" },
-		{ POLICY("stop"), DLM, "crm configure property no-quorum-policy=freeze" },
-		{ "", DLM, "crm configure property no-quorum-policy=freeze" },
+		{ POLICY("ignore"), "", "--name no-quorum-policy --update stop" },
+		{ POLICY("ignore"), DLM, "--name no-quorum-policy --update freeze" },
+		{ POLICY("stop"), DLM, "--name no-quorum-policy --update freeze" },
+		{ "", DLM, "--name no-quorum-policy --update freeze" },
 	};
 
 	(void)state;
@@ -556,7 +554,8 @@ static void long_token(void **state)
 	corosync.token_ms = 30000;
 	f = check(read_file(GOOD), &corosync, NULL);
 	RULES(&f, CIB_RULE_MONITOR_TIMEOUT);
-	assert_non_null(strstr(cib_finding_cure(&f.list[0]), "p_cotdb.monitor.timeout 50s"));
+	assert_non_null(
+	    strstr(cib_finding_cure(&f.list[0]), "\"p_cotdb-monitor-10s\" timeout=\"50s\""));
 	cib_findings_free(&f);
 }
 

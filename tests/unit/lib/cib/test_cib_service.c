@@ -5,6 +5,15 @@
  */
 #include "cib_rows.h"
 #include "tools/check/fix_layout.h"
+#include "tools/common/fix_text.h"
+
+#define BOTH_SHELLS "crm pcs"
+static const char *installed = BOTH_SHELLS;
+
+bool command_exists(const char *name)
+{
+	return strstr(installed, name) != nullptr;
+}
 
 #define LOCKED_BY(lock)                                                                            \
 	CLONE("c_fs", FS)                                                                          \
@@ -538,7 +547,7 @@ static void fixes_can_be_typed(void **state)
 static void a_fix_is_a_whole_command(void **state)
 {
 	struct cib_findings f = { 0 };
-	char name[CIB_TEXT_SIZE / 2] = "";
+	char name[CIB_FIX_SIZE / 2] = "";
 
 	(void)state;
 	memset(name, 'a', sizeof(name) - 1);
@@ -547,11 +556,35 @@ static void a_fix_is_a_whole_command(void **state)
 	fix_add_link_rule(&f, "a\nb");
 	assert_string_equal(f.list[0].cure, "");
 	fix_add_link_rule(&f, "a");
-	assert_string_equal(f.list[0].cure,
-			    "crm configure location l_a_link a rule -inf: cotdb-link-a eq down; "
-			    "with pcs: pcs constraint location a rule score=-INFINITY "
-			    "cotdb-link-a eq down");
+	assert_string_equal(
+	    f.list[0].cure,
+	    "crm configure location l_a_link a rule -inf: cotdb-link-a eq down; "
+	    "with pcs: pcs constraint location a rule score=-INFINITY "
+	    "'cotdb-link-a eq down' 2>/dev/null || pcs constraint location a rule score=-INFINITY "
+	    "cotdb-link-a eq down");
 	cib_findings_free(&f);
+}
+
+static void fix_is_for_the_installed_shell(void **state)
+{
+	static const char *const rows[][2] = {
+		{ "crm", "crm configure colocation l_a_b inf: a b" },
+		{ "pcs", "pcs constraint colocation add a with b" },
+		{ "", "crm configure colocation l_a_b inf: a b; with pcs: pcs constraint "
+		      "colocation add a with b" },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		struct cib_findings f = {};
+
+		installed = rows[i][0];
+		cib_findings_add(&f, CIB_RULE_NOT_PLACED, 0, "a");
+		fix_add_colocation(&f, "a", "b");
+		installed = BOTH_SHELLS;
+		assert_string_equal(f.list[0].cure, rows[i][1]);
+		cib_findings_free(&f);
+	}
 }
 
 static void witness(void **state)
@@ -612,6 +645,7 @@ static void only_a_moving_filesystem_excuses_the_lock(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(fix_is_for_the_installed_shell),
 		cmocka_unit_test(only_a_moving_filesystem_excuses_the_lock),
 		cmocka_unit_test(orders_and_places),
 		cmocka_unit_test(what_the_lock_needs_comes_first),

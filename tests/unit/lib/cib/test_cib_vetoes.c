@@ -161,11 +161,13 @@ static void test_text(void **state)
 	(void)state;
 	veto_text(veto_find(VETO_BIT(VETO_NODE_MAINTENANCE), false), "fs%s", false, text,
 		  sizeof(text));
-	assert_string_equal(text, "fs%s is not fenced: the node is in maintenance; to continue: "
-				  "crm node ready fs%s, or if it is off: cotdb confirm-off fs%s");
+	assert_string_equal(
+	    text,
+	    "fs%s is not fenced: the node is in maintenance; to continue: "
+	    "crm_attribute -D -n maintenance -N fs%s, or if it is off: cotdb confirm-off fs%s");
 	veto_text(veto_find(VETO_BIT(VETO_NODE_MAINTENANCE), false), "a;b", false, text,
 		  sizeof(text));
-	assert_non_null(strstr(text, "ready 'a;b', or if it is off: cotdb confirm-off 'a;b'"));
+	assert_non_null(strstr(text, "-N 'a;b', or if it is off: cotdb confirm-off 'a;b'"));
 	for (unsigned int i = 0; i < VETO_COUNT; i++) { /* a gate's text has room for each */
 		veto_text(veto_find(VETO_BIT(i), true), "fileserver-12.example.org", false, text,
 			  sizeof(text));
