@@ -17,9 +17,6 @@
 /* The value that a node runs with; NULL if its release does not report it */
 static const char *in_force(struct json_object *status, enum option_id id)
 {
-	if (field(status, "options") == NULL && id == OPTION_recovery_lock &&
-	    field(status, "recovery_lock") != NULL)
-		return field_text(status, "recovery_lock.path", "");
 	/* Other nodes report encrypt only if it was given (status_options_json()) */
 	return field_text(field(status, "options"), option_table[id].name,
 			  id == OPTION_encrypt && field(status, "options") != NULL
@@ -109,12 +106,10 @@ static void difference_name_fix(const struct cib_primitive *p, enum option_id id
 
 	if (id != OPTION_recovery_lock && id != OPTION_port)
 		return;
-	cib_findings_cure(
-	    f,
-	    "a restarted node cannot join the others, so restart all nodes at once, which "
-	    "disconnects the clients: crm_resource --restart -r %s; with pcs: pcs "
-	    "resource restart %s",
-	    clone.text, clone.text);
+	cib_findings_cure(f,
+			  "a restarted node cannot join the others, so restart all nodes at once, "
+			  "which disconnects the clients: crm_resource --restart -r %s",
+			  clone.text);
 }
 
 static void option_compare(const struct cib_primitive *p, enum option_id id,

@@ -19,6 +19,7 @@ cotdb_setup_SOURCES = \
 	tools/setup/old_files.c \
 	tools/setup/old_files.def \
 	tools/setup/old_files.h \
+	tools/setup/old_layout.c tools/setup/old_layout.h \
 	tools/setup/old_server.c \
 	tools/setup/owned.c \
 	tools/setup/pacemaker.c \
@@ -28,7 +29,6 @@ cotdb_setup_SOURCES = \
 	tools/setup/registry_continuous.c \
 	tools/setup/registry_global.c \
 	tools/setup/registry_kinds.c \
-	tools/setup/registry_mounts.c \
 	tools/setup/registry_shares.c \
 	tools/setup/registry_write.c \
 	tools/setup/registry_write_through.c \
