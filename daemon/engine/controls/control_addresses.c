@@ -140,7 +140,7 @@ int32_t control_move_address(struct control_request *r, struct control_answer *a
 
 	if (b != NULL && ctdb_public_ip_decode(&c, &ip) == 0)
 		address = book_find(b, &ip.address);
-	return control_refuse(a, "Pacemaker moves addresses: crm resource move %s NODE",
+	return control_refuse(a, "Pacemaker moves addresses: crm_resource --move -r %s -N NODE",
 			      address != NULL && address->resource[0] != '\0' ? address->resource
 									      : "RESOURCE");
 }
@@ -157,7 +157,7 @@ int32_t control_set_iface_link_state(struct control_request *r, struct control_a
 {
 	(void)r;
 	return control_refuse(a, "the link state comes from the kernel; to have Pacemaker keep an "
-				 "address off a node: crm resource ban RESOURCE NODE");
+				 "address off a node: crm_resource --ban -r RESOURCE -N NODE");
 }
 
 int32_t control_addresses(struct control_request *r, struct control_answer *a)

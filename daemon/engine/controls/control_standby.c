@@ -288,7 +288,7 @@ int32_t control_standby(struct control_request *r, struct control_answer *a)
 		if (n_others == 0)
 			return control_refuse(
 			    a, "this is the last active node that serves; to stop it anyway, "
-			       "use crm node standby");
+			       "use crm_standby -v on");
 	}
 	log_notice("the ctdb command puts a node %s | node=%s pid=%d", words[wanted],
 		   engine_node(e, pnn).text, (int)r->client->pid);
