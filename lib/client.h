@@ -43,28 +43,29 @@ uint32_t client_reqid(struct cotdb *h, bool is_event);
 /* Room for len more bytes at the end: where they go, or NULL (no memory, or too much is kept) */
 uint8_t *client_buffer_room(struct client_buffer *b, size_t len);
 /* Begins a packet of that size in the output; client_send() sends it */
-int client_begin(struct cotdb *h, size_t size, struct writer *w);
-int client_send(struct cotdb *h, const struct writer *w);
+[[nodiscard]] int client_begin(struct cotdb *h, size_t size, struct writer *w);
+[[nodiscard]] int client_send(struct cotdb *h, const struct writer *w);
 /* Writes and reads without waiting; the connection's error or 0 */
-int client_io(struct cotdb *h);
+[[nodiscard]] int client_io(struct cotdb *h);
 /* Waits until the socket is ready, then client_io(); deadline_ms absolute or -1; -ETIMEDOUT */
-int client_wait(struct cotdb *h, int64_t deadline_ms);
+[[nodiscard]] int client_wait(struct cotdb *h, int64_t deadline_ms);
 int64_t client_deadline(int timeout_ms);
 /* The next whole packet of a buffer, lent; 1, 0, or -EBADMSG */
-int client_packet(struct client_buffer *b, struct slice *packet);
+[[nodiscard]] int client_packet(struct client_buffer *b, struct slice *packet);
 /* Waits for the answer to an even reqid; what else comes is kept as events */
-int client_wait_reply(struct cotdb *h, uint32_t reqid, struct cotdb_reply *reply);
+[[nodiscard]] int client_wait_reply(struct cotdb *h, uint32_t reqid, struct cotdb_reply *reply);
 
 /* Sends a control whose answer is an event */
-int client_control_begin(struct cotdb *h, const struct cotdb_control *c, uint32_t *reqid);
+[[nodiscard]] int client_control_begin(struct cotdb *h, const struct cotdb_control *c,
+				       uint32_t *reqid);
 /* Sends a call; with is_event its answer is an event */
-int client_call_send(struct cotdb_db *db, struct cotdb_key key, uint32_t callid, uint32_t flags,
-		     bool is_event, uint32_t *reqid);
+[[nodiscard]] int client_call_send(struct cotdb_db *db, struct cotdb_key key, uint32_t callid,
+				   uint32_t flags, bool is_event, uint32_t *reqid);
 /* A record of the node's file with its header, whoever owns it; r->buffer is for free(). 0; -ENOENT
  */
-int client_db_find(struct cotdb_db *db, struct cotdb_key key, struct cotdb_record *r);
+[[nodiscard]] int client_db_find(struct cotdb_db *db, struct cotdb_key key, struct cotdb_record *r);
 void client_db_close(struct cotdb_db *db);
 /* cotdb_transaction_commit() without a wipe. It commits a new sequence number even if no record has changed. */
-int client_transaction_send(struct cotdb_transaction *t, struct cotdb_reply *reply);
+[[nodiscard]] int client_transaction_send(struct cotdb_transaction *t, struct cotdb_reply *reply);
 
 #endif

@@ -69,20 +69,21 @@ struct req_tunnel {
  * must come; -EBADMSG: a length below the header's or above max_bytes, the stream cannot be
  * followed any more; its connection has to be closed.
  */
-int packet_frame(struct slice arrived, size_t max_bytes, struct slice *packet);
+[[nodiscard]] int packet_frame(struct slice arrived, size_t max_bytes, struct slice *packet);
 
 /* Reads the header of one whole packet, and sets *body behind it. 0; -EBADMSG: foreign magic,
  * version, or a length that is not the packet's */
-int packet_header_decode(struct slice packet, struct packet_header *h, struct cursor *body);
+[[nodiscard]] int packet_header_decode(struct slice packet, struct packet_header *h,
+				       struct cursor *body);
 
 /* 0 or -EBADMSG. Slices are lent from the cursor's buffer. */
-int req_call_decode(struct cursor *c, struct req_call *m);
-int reply_call_decode(struct cursor *c, struct reply_call *m);
-int reply_error_decode(struct cursor *c, struct reply_error *m);
-int req_message_decode(struct cursor *c, struct req_message *m);
-int req_control_decode(struct cursor *c, struct req_control *m);
-int reply_control_decode(struct cursor *c, struct reply_control *m);
-int req_tunnel_decode(struct cursor *c, struct req_tunnel *m);
+[[nodiscard]] int req_call_decode(struct cursor *c, struct req_call *m);
+[[nodiscard]] int reply_call_decode(struct cursor *c, struct reply_call *m);
+[[nodiscard]] int reply_error_decode(struct cursor *c, struct reply_error *m);
+[[nodiscard]] int req_message_decode(struct cursor *c, struct req_message *m);
+[[nodiscard]] int req_control_decode(struct cursor *c, struct req_control *m);
+[[nodiscard]] int reply_control_decode(struct cursor *c, struct reply_control *m);
+[[nodiscard]] int req_tunnel_decode(struct cursor *c, struct req_tunnel *m);
 
 /* h: generation, destnode, srcnode and reqid are used */
 void req_call_encode(struct writer *w, const struct packet_header *h, const struct req_call *m);

@@ -27,22 +27,22 @@ static inline struct cursor cursor_of(const void *p, size_t len)
 	return (struct cursor){ .p = p, .left = len, .failed = 0 };
 }
 
-int cursor_u8(struct cursor *c, uint8_t *v);
-int cursor_u16(struct cursor *c, uint16_t *v);
-int cursor_u32(struct cursor *c, uint32_t *v);
-int cursor_u64(struct cursor *c, uint64_t *v);
-int cursor_le16(struct cursor *c, uint16_t *v);
-int cursor_le32(struct cursor *c, uint32_t *v);
-int cursor_le64(struct cursor *c, uint64_t *v);
+[[nodiscard]] int cursor_u8(struct cursor *c, uint8_t *v);
+[[nodiscard]] int cursor_u16(struct cursor *c, uint16_t *v);
+[[nodiscard]] int cursor_u32(struct cursor *c, uint32_t *v);
+[[nodiscard]] int cursor_u64(struct cursor *c, uint64_t *v);
+[[nodiscard]] int cursor_le16(struct cursor *c, uint16_t *v);
+[[nodiscard]] int cursor_le32(struct cursor *c, uint32_t *v);
+[[nodiscard]] int cursor_le64(struct cursor *c, uint64_t *v);
 /* Lends len bytes of the cursor's buffer */
-int cursor_bytes(struct cursor *c, size_t len, struct slice *v);
-int cursor_skip(struct cursor *c, size_t len);
+[[nodiscard]] int cursor_bytes(struct cursor *c, size_t len, struct slice *v);
+[[nodiscard]] int cursor_skip(struct cursor *c, size_t len);
 /* u32 length, then that many bytes; fails when the length is above max */
-int cursor_block(struct cursor *c, size_t max, struct slice *v);
+[[nodiscard]] int cursor_block(struct cursor *c, size_t max, struct slice *v);
 /* u32 length, then text without NUL inside; copied to text with a NUL; fails when it does not fit size */
-int cursor_text(struct cursor *c, char *text, size_t size);
+[[nodiscard]] int cursor_text(struct cursor *c, char *text, size_t size);
 /* All has been read, and nothing failed: 0, else 1 */
-int cursor_end(const struct cursor *c);
+[[nodiscard]] int cursor_end(const struct cursor *c);
 
 struct writer {
 	uint8_t *p;

@@ -4,6 +4,6 @@
 #define COTDB_DURATION_H
 
 /* "500ms", "5s", "2min" or plain seconds; 0 or -EINVAL. At most a day. */
-int duration_parse(const char *text, unsigned int *ms);
+[[nodiscard]] int duration_parse(const char *text, unsigned int *ms);
 
 #endif

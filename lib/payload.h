@@ -20,15 +20,16 @@ struct ctdb_address {
 	uint8_t ip[16];	 /* 4 or 16 bytes in network order, the rest 0 */
 	uint32_t flowinfo, scope_id; /* IPv6 only; flowinfo as it is on the wire */
 };
-#define ctdb_address_SIZE 28
+#define ctdb_address_SIZE      28
 #define CTDB_ADDRESS_TEXT_SIZE 64
-int ctdb_address_decode(struct cursor *c, struct ctdb_address *a);
+[[nodiscard]] int ctdb_address_decode(struct cursor *c, struct ctdb_address *a);
 void ctdb_address_encode(struct writer *w, const struct ctdb_address *a);
 /* From "192.0.2.1" or "2001:db8::1"; IPv4 in IPv6 becomes IPv4. 0 or -EINVAL */
-int ctdb_address_parse(struct ctdb_address *a, const char *text, uint16_t port);
+[[nodiscard]] int ctdb_address_parse(struct ctdb_address *a, const char *text, uint16_t port);
 /* The next one of a list that is separated by blanks and commas, without a port. 1: there is one; 0: there are no more;
  * -EINVAL: what stands there, which is in word (cut to fit), is no address */
-int ctdb_address_next(const char **list, struct ctdb_address *a, char word[CTDB_ADDRESS_TEXT_SIZE]);
+[[nodiscard]] int ctdb_address_next(const char **list, struct ctdb_address *a,
+				    char word[CTDB_ADDRESS_TEXT_SIZE]);
 /* Without the port; "" for an unknown family */
 void ctdb_address_text(const struct ctdb_address *a, char text[CTDB_ADDRESS_TEXT_SIZE]);
 /* IPv4 in IPv6 becomes IPv4, as a socket for both shows its clients */
@@ -40,26 +41,28 @@ bool ctdb_address_equal(const struct ctdb_address *a, const struct ctdb_address 
 /* Whether a connection from client to server looks like one with which a node tests its own smbd */
 bool ctdb_address_is_probe(const struct ctdb_address *client, const struct ctdb_address *server);
 
-#define STRUCT(name, bytes)	      struct name {
-#define END(name)		      };
-#define U8(field)		      uint8_t field;
-#define U16(field)		      uint16_t field;
-#define U32(field)		      uint32_t field;
-#define I32(field)		      int32_t field;
-#define U64(field)		      uint64_t field;
-#define I64(field)		      int64_t field;
-#define F64(field)		      double field;
-#define U32S(field, n)		      uint32_t field[n];
-#define TEXT(field, n)		      char field[n];
-#define OF(structure, field)	      struct structure field;
-#define OFS(structure, field, n)      struct structure field[n];
+#define STRUCT(name, bytes) struct name {
+#define END(name)                                                                                  \
+	}                                                                                          \
+	;
+#define U8(field)		 uint8_t field;
+#define U16(field)		 uint16_t field;
+#define U32(field)		 uint32_t field;
+#define I32(field)		 int32_t field;
+#define U64(field)		 uint64_t field;
+#define I64(field)		 int64_t field;
+#define F64(field)		 double field;
+#define U32S(field, n)		 uint32_t field[n];
+#define TEXT(field, n)		 char field[n];
+#define OF(structure, field)	 struct structure field;
+#define OFS(structure, field, n) struct structure field[n];
 #define PAD(bytes)
 #include "payload.def"
 #include "payload_undef.h"
 
 #define STRUCT(name, bytes)                                                                        \
 	enum { name##_SIZE = (bytes) };                                                            \
-	int name##_decode(struct cursor *c, struct name *v);                                       \
+	[[nodiscard]] int name##_decode(struct cursor *c, struct name *v);                         \
 	void name##_encode(struct writer *w, const struct name *v);
 #define END(name)
 #define U8(field)
@@ -83,13 +86,13 @@ bool ctdb_address_is_probe(const struct ctdb_address *client, const struct ctdb_
  * (ctdb_iface), the PNNs of a vnnmap. Reads the number and fails when so many entries of
  * entry_bytes are not there; then decode each. To encode: writer_u32(), and each.
  */
-int ctdb_list_decode(struct cursor *c, size_t entry_bytes, uint32_t *n);
+[[nodiscard]] int ctdb_list_decode(struct cursor *c, size_t entry_bytes, uint32_t *n);
 
 /* Text that fills a payload up to its only NUL: the text, lent, or NULL when it is none */
 const char *ctdb_text_decode(struct slice payload);
 void ctdb_text_encode(struct writer *w, const char *text);
 /* u32 length with NUL, text, NUL; when decoding the NUL may be missing. Copied to text. */
-int ctdb_name_decode(struct cursor *c, char *text, size_t size);
+[[nodiscard]] int ctdb_name_decode(struct cursor *c, char *text, size_t size);
 void ctdb_name_encode(struct writer *w, const char *text);
 
 /* generation, then a list of size_n PNNs */
@@ -97,7 +100,7 @@ struct ctdb_vnnmap {
 	uint32_t generation, size_n;
 	struct cursor pnns; /* to read the PNNs with cursor_u32() */
 };
-int ctdb_vnnmap_decode(struct cursor *c, struct ctdb_vnnmap *m);
+[[nodiscard]] int ctdb_vnnmap_decode(struct cursor *c, struct ctdb_vnnmap *m);
 void ctdb_vnnmap_encode(struct writer *w, uint32_t generation, const uint32_t *pnns, uint32_t n);
 
 /* SET_TUNABLE */
@@ -105,7 +108,7 @@ struct ctdb_tunable {
 	uint32_t value;
 	char name[64];
 };
-int ctdb_tunable_decode(struct cursor *c, struct ctdb_tunable *t);
+[[nodiscard]] int ctdb_tunable_decode(struct cursor *c, struct ctdb_tunable *t);
 void ctdb_tunable_encode(struct writer *w, const struct ctdb_tunable *t);
 
 /* One record in a rec_buffer, in a traverse, or in TRAVERSE_DATA. When a record header belongs to
@@ -115,18 +118,19 @@ struct ctdb_rec_data {
 	struct slice key, data;
 };
 size_t ctdb_rec_data_size(const struct ctdb_rec_data *r);
-int ctdb_rec_data_decode(struct cursor *c, struct ctdb_rec_data *r);
+[[nodiscard]] int ctdb_rec_data_decode(struct cursor *c, struct ctdb_rec_data *r);
 void ctdb_rec_data_encode(struct writer *w, const struct ctdb_rec_data *r);
 
 /* Many records of one database: this, then count times ctdb_rec_data with no gaps */
 struct ctdb_rec_buffer {
 	uint32_t db_id, count;
 };
-int ctdb_rec_buffer_decode(struct cursor *c, struct ctdb_rec_buffer *b);
+[[nodiscard]] int ctdb_rec_buffer_decode(struct cursor *c, struct ctdb_rec_buffer *b);
 void ctdb_rec_buffer_encode(struct writer *w, const struct ctdb_rec_buffer *b);
 
 /* Splits data into header and body; -EBADMSG when it is shorter than a header */
-int ctdb_record_split(struct slice data, struct ctdb_record_header *h, struct slice *body);
+[[nodiscard]] int ctdb_record_split(struct slice data, struct ctdb_record_header *h,
+				    struct slice *body);
 
 /* SCHEDULE_FOR_DELETION */
 struct ctdb_key_data {
@@ -134,7 +138,7 @@ struct ctdb_key_data {
 	struct ctdb_record_header header;
 	struct slice key;
 };
-int ctdb_key_data_decode(struct cursor *c, struct ctdb_key_data *k);
+[[nodiscard]] int ctdb_key_data_decode(struct cursor *c, struct ctdb_key_data *k);
 void ctdb_key_data_encode(struct writer *w, const struct ctdb_key_data *k);
 
 /* REGISTER_NOTIFY */
@@ -142,7 +146,7 @@ struct ctdb_notify_data {
 	uint64_t srvid;
 	struct slice data;
 };
-int ctdb_notify_data_decode(struct cursor *c, struct ctdb_notify_data *n);
+[[nodiscard]] int ctdb_notify_data_decode(struct cursor *c, struct ctdb_notify_data *n);
 void ctdb_notify_data_encode(struct writer *w, const struct ctdb_notify_data *n);
 
 /* PUSH_RECORD */
@@ -151,7 +155,7 @@ struct ctdb_push_record {
 	struct ctdb_record_header header;
 	struct slice key, value;
 };
-int ctdb_push_record_decode(struct cursor *c, struct ctdb_push_record *p);
+[[nodiscard]] int ctdb_push_record_decode(struct cursor *c, struct ctdb_push_record *p);
 void ctdb_push_record_encode(struct writer *w, const struct ctdb_push_record *p);
 
 /* ADD_PUBLIC_IP, DEL_PUBLIC_IP, SEND_GRATUITOUS_ARP */
@@ -160,7 +164,7 @@ struct ctdb_addr_info {
 	uint32_t mask;
 	char iface[18]; /* "" when none is named */
 };
-int ctdb_addr_info_decode(struct cursor *c, struct ctdb_addr_info *a);
+[[nodiscard]] int ctdb_addr_info_decode(struct cursor *c, struct ctdb_addr_info *a);
 void ctdb_addr_info_encode(struct writer *w, const struct ctdb_addr_info *a);
 
 /* GET_TCP_TICKLE_LIST: this, then n connections */
@@ -168,7 +172,7 @@ struct ctdb_tickle_list {
 	struct ctdb_address address;
 	uint32_t n;
 };
-int ctdb_tickle_list_decode(struct cursor *c, struct ctdb_tickle_list *t);
+[[nodiscard]] int ctdb_tickle_list_decode(struct cursor *c, struct ctdb_tickle_list *t);
 void ctdb_tickle_list_encode(struct writer *w, const struct ctdb_tickle_list *t);
 
 /* GET_PUBLIC_IP_INFO: this, then n interfaces */
@@ -177,7 +181,7 @@ struct ctdb_public_ip_info {
 	uint32_t active_idx; /* 0xFFFFFFFF: on none */
 	uint32_t n;
 };
-int ctdb_public_ip_info_decode(struct cursor *c, struct ctdb_public_ip_info *i);
+[[nodiscard]] int ctdb_public_ip_info_decode(struct cursor *c, struct ctdb_public_ip_info *i);
 void ctdb_public_ip_info_encode(struct writer *w, const struct ctdb_public_ip_info *i);
 
 /* ECHO_DATA: the same bytes come back */
@@ -185,18 +189,18 @@ struct ctdb_echo_data {
 	uint32_t timeout;
 	struct slice data;
 };
-int ctdb_echo_data_decode(struct cursor *c, struct ctdb_echo_data *e);
+[[nodiscard]] int ctdb_echo_data_decode(struct cursor *c, struct ctdb_echo_data *e);
 void ctdb_echo_data_encode(struct writer *w, const struct ctdb_echo_data *e);
 
 /* GET_STAT_HISTORY: u32 number and padding, then that many ctdb_statistics */
-int ctdb_statistics_list_decode(struct cursor *c, uint32_t *n);
+[[nodiscard]] int ctdb_statistics_list_decode(struct cursor *c, uint32_t *n);
 void ctdb_statistics_list_encode(struct writer *w, uint32_t n);
 
 /*
  * Is this payload one of that layout, to its last byte? 0 or -EBADMSG. Sizes, counts, inner
  * lengths and the NULs of texts are checked; what the numbers mean is not.
  */
-int payload_check(enum payload_layout layout, struct slice payload);
+[[nodiscard]] int payload_check(enum payload_layout layout, struct slice payload);
 const char *payload_layout_name(enum payload_layout layout);
 
 #endif

@@ -22,6 +22,6 @@ struct reason_row {
 /* The row of a reason; of REASON_NONE for a number that is none */
 const struct reason_row *reason_row(unsigned int reason);
 /* The reason of that name, or -1 */
-int reason_by_name(const char *name);
+[[nodiscard]] int reason_by_name(const char *name);
 
 #endif

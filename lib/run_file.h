@@ -8,6 +8,6 @@
 /* If path no longer leads to the file of *fd, makes a copy there, which replaces *fd. The directory has to exist.
  * is_locked: the copy gets a POSIX write lock first. 0: it was still there; 1: it was made again; -EBUSY: another process
  * has locked the file that is there now; -errno */
-int run_file_restore(int *fd, const char *path, bool is_locked);
+[[nodiscard]] int run_file_restore(int *fd, const char *path, bool is_locked);
 
 #endif

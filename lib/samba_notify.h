@@ -30,13 +30,14 @@ struct samba_message {
 /* Leaves out the data */
 void samba_message_write(struct writer *w, const struct samba_message *m);
 /* 0 or -EBADMSG. The bytes lend the data. */
-int samba_message_parse(struct slice bytes, struct samba_message *m);
+[[nodiscard]] int samba_message_parse(struct slice bytes, struct samba_message *m);
 
 /* uptime_us: its node's CLOCK_BOOTTIME at the handle's first notify */
 typedef void samba_watch_visit(void *arg, struct slice path, const struct samba_process *p,
 			       uint64_t uptime_us);
 /* Visits each handle of that node in the data of SAMBA_NOTIFY_DB, and perhaps processes that do not exist. 0, or
  * -EBADMSG, also after some visits. */
-int samba_watches_parse(struct slice data, uint32_t pnn, samba_watch_visit *visit, void *arg);
+[[nodiscard]] int samba_watches_parse(struct slice data, uint32_t pnn, samba_watch_visit *visit,
+				      void *arg);
 
 #endif

@@ -22,10 +22,10 @@ struct samba_open {
 };
 
 /* Parses the data of a lock in locking.tdb. 0, or -EBADMSG for an unknown format. */
-int samba_opens_parse(struct slice data, struct samba_entries *opens);
+[[nodiscard]] int samba_opens_parse(struct slice data, struct samba_entries *opens);
 /* The same from a whole record of locking.tdb, given the flags of its header */
-int samba_share_modes_parse(uint32_t flags, struct slice record, struct samba_lock *lock,
-			    struct samba_entries *opens);
+[[nodiscard]] int samba_share_modes_parse(uint32_t flags, struct slice record,
+					  struct samba_lock *lock, struct samba_entries *opens);
 /* False: there are no more */
 bool samba_open_next(struct samba_entries *opens, struct samba_open *open);
 
@@ -35,7 +35,8 @@ struct samba_range {
 };
 
 /* Parses a record of brlock.tdb, given the flags of its header. 0, or -EBADMSG for an unknown format. */
-int samba_ranges_parse(uint32_t flags, struct slice record, struct samba_entries *ranges);
+[[nodiscard]] int samba_ranges_parse(uint32_t flags, struct slice record,
+				     struct samba_entries *ranges);
 bool samba_range_next(struct samba_entries *ranges, struct samba_range *range);
 
 struct samba_channel {
@@ -45,7 +46,7 @@ struct samba_channel {
 };
 
 /* 0, or -EBADMSG: the record of smbXsrv_session_global.tdb has a session, but no connection can be found in it */
-int samba_session_check(struct slice record);
+[[nodiscard]] int samba_session_check(struct slice record);
 /* Finds the next TCP connection in a record of smbXsrv_session_global.tdb. */
 bool samba_channel_next(struct cursor *record, struct samba_channel *channel);
 

@@ -31,7 +31,7 @@ struct samba_file {
 
 /* flags: from the record's header. 0, or -EBADMSG: it is empty, or has another format. The record may be cut off inside
  * its data. */
-int samba_lock_parse(uint32_t flags, struct slice record, struct samba_lock *lock);
+[[nodiscard]] int samba_lock_parse(uint32_t flags, struct slice record, struct samba_lock *lock);
 /* False: there are no more */
 bool samba_holder_next(struct cursor *shared, struct samba_process *p);
 bool samba_waiter_next(struct cursor *waiters, struct samba_process *p);
@@ -39,10 +39,10 @@ bool samba_waiter_next(struct cursor *waiters, struct samba_process *p);
 const char *samba_string_read(struct cursor *in);
 /* Reads the file's name from the data of a lock in locking.tdb. 0, or -EBADMSG: nobody has the file open, or another
  * format */
-int samba_file_parse(struct slice data, struct samba_file *file);
+[[nodiscard]] int samba_file_parse(struct slice data, struct samba_file *file);
 /* The same from a record that may have shrunk, and the bytes behind it. Only a name that begins in the first `within`
  * bytes is taken. 0 or -EBADMSG */
-int samba_file_search(struct slice bytes, size_t within, struct samba_file *file);
+[[nodiscard]] int samba_file_search(struct slice bytes, size_t within, struct samba_file *file);
 /* The id of the persistent database whose transactions this key of g_lock.tdb locks; false: it is another key */
 bool samba_transaction_key(struct slice key, uint32_t *db_id);
 /* The inode number in a key of locking.tdb */

@@ -75,11 +75,13 @@ struct cib {
 /* Takes nothing; *cib is the caller's until cib_free(). 0; -EBADMSG: not XML, a DTD in it, or no
  * CIB; -EFBIG: above CIB_MAX_BYTES; -E2BIG: its references make too many settings; -ENOMEM; for the
  * file also -errno. error gets the sentence. */
-int cib_of_text(const char *text, size_t len, struct cib **cib, char *error, size_t error_size);
+[[nodiscard]] int cib_of_text(const char *text, size_t len, struct cib **cib, char *error,
+			      size_t error_size);
 /* "-": stdin. Either may be compressed by bzip2, as Pacemaker's own files are (pe-input-*.bz2). */
-int cib_of_file(const char *path, struct cib **cib, char *error, size_t error_size);
+[[nodiscard]] int cib_of_file(const char *path, struct cib **cib, char *error, size_t error_size);
 /* The tree (<cib> or <configuration>) is borrowed until return */
-int cib_of_tree(const struct _xmlNode *tree, struct cib **cib, char *error, size_t error_size);
+[[nodiscard]] int cib_of_tree(const struct _xmlNode *tree, struct cib **cib, char *error,
+			      size_t error_size);
 void cib_free(struct cib *cib);
 
 /* A setting as Pacemaker looks it up (cib_settings.c, cib_rule.c) */
@@ -176,7 +178,7 @@ const char *cib_address_param(const struct cib_primitive *p);
 bool cib_is_address(const struct cib_primitive *p);
 /* is_movable[i]: cib->primitives[i] is an address that moves with smbd: a colocation or a group ties
  * one to the other, perhaps by way of others. Also while it is stopped or not managed. 0 or -ENOMEM. */
-int cib_movable(const struct cib *cib, bool *is_movable);
+[[nodiscard]] int cib_movable(const struct cib *cib, bool *is_movable);
 
 /* The interface that an address would get on the node of that name, which may be NULL (cib_link.c). nic: its name for
  * NIC_NAMED, otherwise "". One that is too long for the kernel stays so, by one byte. */

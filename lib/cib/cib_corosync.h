@@ -7,7 +7,7 @@
 
 /* Fills *c (members are the caller's until cib_corosync_free()). 0; -ENOTCONN: corosync does not
  * answer, *c says is_known=false; -ENOMEM */
-int cib_corosync_read(struct cib_corosync *c);
+[[nodiscard]] int cib_corosync_read(struct cib_corosync *c);
 void cib_corosync_free(struct cib_corosync *c);
 
 #endif

@@ -6,7 +6,7 @@
 #include "cib.h"
 
 /* As cib_of_tree(); -ENOTCONN: no CIB manager answers */
-int cib_fetch(struct cib **cib, char *error, size_t error_size);
+[[nodiscard]] int cib_fetch(struct cib **cib, char *error, size_t error_size);
 
 /*
  * The file that CIB_file names, as for Pacemaker's own tools; NULL: none. It is for cib_of_file(): libcib refuses every

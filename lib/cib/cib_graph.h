@@ -27,8 +27,8 @@ struct cib_graph *cib_graph_new(const struct cib *cib, enum cib_relation relatio
 void cib_graph_free(struct cib_graph *g);
 /* Sets reached[i] if cib->primitives[i] has the relation, directly or indirectly, to a primitive that is marked in
  * from[]. 0 or -ENOMEM. */
-int cib_graph_reach(const struct cib_graph *g, const bool *from, bool *reached);
+[[nodiscard]] int cib_graph_reach(const struct cib_graph *g, const bool *from, bool *reached);
 /* bound[i]: cib->primitives[i] has the relation to anything, or anything to it. 0 or -ENOMEM */
-int cib_graph_bound(const struct cib_graph *g, bool *bound);
+[[nodiscard]] int cib_graph_bound(const struct cib_graph *g, bool *bound);
 
 #endif

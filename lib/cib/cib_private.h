@@ -51,11 +51,12 @@ xmlNode *cib_find(struct cib_reader *r, const char *name, const char *id);
 xmlNode *cib_resolve(struct cib_reader *r, xmlNode *n);
 /* Adds the pairs of all sets with that element name under the parents (which may be NULL), in Pacemaker's order of
  * precedence. 0 or -errno; -E2BIG: too many */
-int cib_sets_add(struct cib_reader *r, struct cib_pair **pairs, size_t *n, xmlNode *const parents[],
-		 size_t n_parents, const char *name);
-int cib_ops_add(struct cib_reader *r, struct cib_primitive *p, xmlNode *own, xmlNode *template);
+[[nodiscard]] int cib_sets_add(struct cib_reader *r, struct cib_pair **pairs, size_t *n,
+			       xmlNode *const parents[], size_t n_parents, const char *name);
+[[nodiscard]] int cib_ops_add(struct cib_reader *r, struct cib_primitive *p, xmlNode *own,
+			      xmlNode *template);
 
 /* Fills the structs from the XML tree in cib->doc (cib_read.c) */
-int cib_fill(struct cib *cib);
+[[nodiscard]] int cib_fill(struct cib *cib);
 
 #endif

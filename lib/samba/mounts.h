@@ -29,9 +29,9 @@ struct mounts {
 };
 
 /* *m is the caller's until mounts_free(), also after an error. 0 or -errno */
-int mounts_read(const char *path, struct mounts *m);
+[[nodiscard]] int mounts_read(const char *path, struct mounts *m);
 /* The same from a file like MOUNT_DETAILS_PATH */
-int mounts_read_details(const char *path, struct mounts *m);
+[[nodiscard]] int mounts_read_details(const char *path, struct mounts *m);
 void mounts_free(struct mounts *m);
 /* The topmost mount at the nearest mount point above a resolved path; lent. If there is none, a mount with empty
  * strings. */

@@ -54,8 +54,8 @@ bool share_fileid_has_lists(const struct smb_conf *conf, size_t section);
 bool share_fileid_reads_mounts(const struct smb_conf *conf, size_t section);
 /* Computes the device part of the ids of files on that mount, whose st_dev and f_fsid are given. 0, or -EINVAL: smbd
  * refuses the share, because it does not know the algorithm. */
-int share_device_id(const struct smb_conf *conf, size_t section, const struct mount *m,
-		    uint64_t dev, uint64_t fsid, uint64_t *id);
+[[nodiscard]] int share_device_id(const struct smb_conf *conf, size_t section,
+				  const struct mount *m, uint64_t dev, uint64_t fsid, uint64_t *id);
 /* Whether all of the share's files have ids for this node alone */
 bool share_has_local_ids(const struct smb_conf *conf, size_t section);
 /* Whether two shares agree in that, and in what makes those ids local */

@@ -32,7 +32,7 @@ struct smb_conf {
 
 /* Takes text, also if it fails; *conf is the caller's until smb_conf_free(). 0, -ENOMEM, -EBADMSG: it has no
  * [global] at its beginning */
-int smb_conf_parse(char *text, struct smb_conf *conf);
+[[nodiscard]] int smb_conf_parse(char *text, struct smb_conf *conf);
 void smb_conf_free(struct smb_conf *conf);
 /* Samba ignores case and spaces in the name of a setting */
 bool smb_name_equal(const char *a, const char *b);
@@ -57,10 +57,7 @@ void smb_list_join(const char *list, char *text, size_t size);
 #define SMB_LOG_LEVEL "5"
 /* The command line. The checks of testparm itself would look into directories of the cluster filesystem. */
 #define SMB_TESTPARM(path)                                                                         \
-	{                                                                                          \
-		"testparm", "--suppress-prompt", "--skip-logic-checks", "-d", SMB_LOG_LEVEL, path, \
-		    NULL                                                                           \
-	}
+	{ "testparm", "--suppress-prompt", "--skip-logic-checks", "-d", SMB_LOG_LEVEL, path, NULL }
 
 struct smb_log_reader {
 	const char *rest; /* of the log */

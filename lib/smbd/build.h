@@ -26,6 +26,6 @@ bool smbd_build_is_replaced(const struct smbd_build *b, const char *program);
 /* Returns whether run_dir has a version */
 bool smbd_build_read(const char *run_dir, struct smbd_build *b);
 /* Returns the file's descriptor, which the caller closes, or -errno */
-int smbd_build_write(const char *path, const struct smbd_build *b);
+[[nodiscard]] int smbd_build_write(const char *path, const struct smbd_build *b);
 
 #endif

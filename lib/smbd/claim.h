@@ -22,7 +22,7 @@ struct smbd_holder {
 };
 
 /* 0 or -EBADMSG: Samba has another format */
-int smbd_claim_parse(struct slice record, struct smbd_claim *c);
+[[nodiscard]] int smbd_claim_parse(struct slice record, struct smbd_claim *c);
 /* Writes a record with that version, which nobody holds or waits for */
 void smbd_claim_write(struct writer *w, const char *version);
 /* Whether that Samba is known to have this format */

@@ -45,12 +45,12 @@ struct keeper_file {
 };
 
 /* name: the resource's. 0 or -errno; a missing file is not an error */
-int keeper_file_read(const char *run_dir, const char *name, struct keeper_file *f);
+[[nodiscard]] int keeper_file_read(const char *run_dir, const char *name, struct keeper_file *f);
 /* Takes the lock: the file descriptor, or -errno (-EBUSY: another keeper has it) */
-int keeper_file_lock(const char *run_dir, const char *name);
+[[nodiscard]] int keeper_file_lock(const char *run_dir, const char *name);
 /* As run_file_restore(), for the descriptor of keeper_file_lock() */
-int keeper_file_restore(int *fd, const char *run_dir, const char *name);
+[[nodiscard]] int keeper_file_restore(int *fd, const char *run_dir, const char *name);
 /* Writes all but f->keeper. 0 or -errno */
-int keeper_file_write(int fd, const struct keeper_file *f);
+[[nodiscard]] int keeper_file_write(int fd, const struct keeper_file *f);
 
 #endif

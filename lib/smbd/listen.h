@@ -33,7 +33,7 @@ struct listen_list {
 
 /* Lists the listening TCP sockets of this network namespace, and marks the server's. server: the
  * process that leads its session; 0: none. 0 or -errno; *l is emptied first */
-int listen_read(pid_t server, struct listen_list *l);
+[[nodiscard]] int listen_read(pid_t server, struct listen_list *l);
 void listen_free(struct listen_list *l);
 
 /* Whether the server listens at this address and port */
@@ -66,7 +66,7 @@ struct listen_use {
 };
 
 /* except: ports that do not count, or NULL. 0, or -errno: *use is incomplete */
-int listen_in_use(const struct listen_ports *except, struct listen_use *use);
+[[nodiscard]] int listen_in_use(const struct listen_ports *except, struct listen_use *use);
 
 /* Parses a numeric address; returns whether it is valid. port: 1 to 65535 */
 bool listen_parse(const char *text, unsigned int port, union listen_address *a);

@@ -49,8 +49,8 @@ static inline bool smb_probe_is_answer(enum smb_probe_result result)
 
 /* Asks the server at address (IPv4 or IPv6 in numbers) and port; ends within timeout_ms. 0 and *p,
  * or -EINVAL: no such address */
-int smb_probe_ask(const char *address, unsigned int port, unsigned int timeout_ms,
-		  struct smb_probe *p);
+[[nodiscard]] int smb_probe_ask(const char *address, unsigned int port, unsigned int timeout_ms,
+				struct smb_probe *p);
 /* from: NULL, or the address of this node from which the connection is to come; its port is ignored */
 void smb_probe_ask_from(const struct sockaddr *to, const struct sockaddr *from,
 			socklen_t address_len, enum smb_probe_depth depth, unsigned int timeout_ms,

@@ -31,7 +31,7 @@ bool process_find_child(pid_t parent, const char *program, struct process *p);
 /* All processes below root in the tree of processes, root and what has ended already left out; none
  * if root is gone. A process that is forked meanwhile may be missing. 0 or -errno; *l is emptied
  * first */
-int process_descendants(const struct process *root, struct process_list *l);
+[[nodiscard]] int process_descendants(const struct process *root, struct process_list *l);
 /* Whether that main smbd has reached this "max smbd processes"; 0: no limit. It then closes each new connection, and serves
  * the old ones. Its helpers count too, so it can be full without a client (smbd_accept_connection() and add_child_pid(),
  * source3/smbd/server.c). */
@@ -47,7 +47,8 @@ void process_signal_below(const struct process *root, const struct process_list 
  * directory" as long as it lives, whoever its parent is by now, so this is which ones belong to one
  * installation and to no other. A folder that is not there has none. 0 or -errno
  */
-int process_lock_holders(const char *folder, const char *const *programs, struct process_list *l);
+[[nodiscard]] int process_lock_holders(const char *folder, const char *const *programs,
+				       struct process_list *l);
 
 /* A file descriptor to be polled for the end of something, -1 for none: until then or the time is
  * up; whether it ended */

@@ -18,11 +18,12 @@ struct smb2_header {
 void smb2_header_write(struct writer *w, enum smb2_command command, uint64_t message_id,
 		       uint64_t session_id);
 /* 0, or 1 if it is not an answer to that command */
-int smb2_header_read(struct cursor *c, enum smb2_command command, struct smb2_header *h);
+[[nodiscard]] int smb2_header_read(struct cursor *c, enum smb2_command command,
+				   struct smb2_header *h);
 
 /* from: NULL, or an address of this node, whose port is ignored. The caller's socket, or -1 with the reason in *p */
-int smb2_open(const struct sockaddr *to, const struct sockaddr *from, socklen_t address_len,
-	      uint64_t deadline_ms, struct smb_probe *p);
+[[nodiscard]] int smb2_open(const struct sockaddr *to, const struct sockaddr *from,
+			    socklen_t address_len, uint64_t deadline_ms, struct smb_probe *p);
 /* Sends the request, which may be empty, and reads one message without its length. answer: SMB_PROBE_ANSWER_SIZE bytes */
 enum smb_probe_result smb2_exchange(int fd, struct slice request, uint8_t *answer, size_t *len,
 				    uint64_t deadline_ms);

@@ -17,7 +17,8 @@
 /* own: what `smbd -V` prints after the word Version; socket: the daemon's, NULL for the default one.
  * 1: another version runs, and text names both versions and their nodes: "4.17.12 on fs1, 4.22.4 here"; 0: none does;
  * -errno: not known, as where Samba has changed the record's format. Takes some seconds at most. */
-int smbd_version_differs(const char *socket, const char *own, char *text, size_t size);
+[[nodiscard]] int smbd_version_differs(const char *socket, const char *own, char *text,
+				       size_t size);
 
 /*
  * Writes this version into the record if all holders of its lock have ended, and drops them.
@@ -30,7 +31,7 @@ int smbd_version_differs(const char *socket, const char *own, char *text, size_t
  * none yet, and this version's format is not known; or another -errno. Like smbd, it waits for as long as a process of this
  * node has the record's chain locked.
  */
-int smbd_version_prepare(const char *socket, const char *own);
+[[nodiscard]] int smbd_version_prepare(const char *socket, const char *own);
 
 /* Whether the log file shows that the last smbd has exited because of another version */
 bool smbd_version_refused(const char *log);

@@ -11,8 +11,8 @@ struct cotdb;
 
 /* The status of that node's engine, asked through this one's; the caller's to put. 0, -errno of the
  * connection, -EBADMSG: no JSON object, -EOPNOTSUPP: not a cotdb daemon. *status is NULL then */
-int status_ask(struct cotdb *h, uint32_t pnn, struct json_object **status);
+[[nodiscard]] int status_ask(struct cotdb *h, uint32_t pnn, struct json_object **status);
 /* Parses one JSON object, with or without a final NUL, into *status as above. 0, -EBADMSG or -ENOMEM */
-int status_parse(const void *data, size_t len, struct json_object **status);
+[[nodiscard]] int status_parse(const void *data, size_t len, struct json_object **status);
 
 #endif

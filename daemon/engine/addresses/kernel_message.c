@@ -163,7 +163,7 @@ int kernel_message_next(struct cursor *c, struct kernel_message *m)
 	    cursor_bytes(c, len - HEADER_SIZE, &body))
 		return -EBADMSG;
 	size_t pad = -(size_t)len & 3U;
-	cursor_skip(c, pad < c->left ? pad : c->left);
+	(void)cursor_skip(c, pad < c->left ? pad : c->left);
 	m->is_interrupted = (flags & INTERRUPTED) != 0;
 	struct cursor inner = cursor_of(body.p, body.len);
 	return body_read(&inner, type, m) < 0 ? -EBADMSG : 1;

@@ -144,7 +144,8 @@ static int32_t nodemap_answer(struct control_request *r, struct control_answer *
 	uint32_t n = nodes_collect(r->engine, entry);
 	struct ctdb_address none;
 
-	ctdb_address_parse(&none, "0.0.0.0", (uint16_t)r->engine->options->number[OPTION_port]);
+	(void)ctdb_address_parse(&none, "0.0.0.0",
+				 (uint16_t)r->engine->options->number[OPTION_port]);
 	writer_u32(&a->data, n);
 	for (uint32_t pnn = 0; pnn < n; pnn++) {
 		const struct node_entry *one = entry[pnn].is_there ? &entry[pnn] : &deleted;
