@@ -12,8 +12,10 @@ import xml.etree.ElementTree as ET
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
+
 import release
-from harness import Cluster, base, skip
+from harness import Cluster, base
 
 FIXTURES = Path(release.HERE, "fixtures")
 NODES = 1, 2
@@ -70,7 +72,7 @@ def made_by(c: Cluster, version: str, what: str, make: Callable[[], dict | None]
     name = f"{version}-{what}"
     if "COTDB_RECORD" in os.environ:
         record(c, version, name, make)
-        skip(f"{path_of(name).name} was recorded")
+        pytest.skip(f"{path_of(name).name} was recorded")
     facts, own = load(c, name), configuration(c)
     cib = ET.fromstring(facts["cib"])
     cib.find("nodes").extend(own.find("nodes"))

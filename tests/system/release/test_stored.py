@@ -176,7 +176,7 @@ def expect_converges_unnoticed(c):
 
 
 def begin_with_user(cluster, **how):
-    c = begin(cluster, len(NODES), "--token", "10000", **how)
+    c = begin(cluster, len(NODES), **how)
     c.sh(1, f"printf 'username = {smbd.USER}\\npassword = {smbd.PASSWORD}\\n' >/run/login")
     return c
 
