@@ -36,9 +36,10 @@ bool version_check(struct core *c)
 			 node_label(c, old->pnn).text);
 		return true;
 	}
+	/* It has to fit into an agent's exit reason (lib/exit_reason.h) */
 	(void)snprintf(text, sizeof(text),
-		       "%.64s runs cotdb 0.5 or older. Upgrade all nodes to 0.7.0 first, or stop "
-		       "cotdb on all nodes and upgrade them together",
+		       "%.64s runs 0.5 or older. Upgrade to 0.7.0 first, or stop all nodes and "
+		       "upgrade them together",
 		       node_name(c, old->pnn));
 	c->is_retired = true;
 	c->ops->retire(c->world, REASON_VERSION, text);

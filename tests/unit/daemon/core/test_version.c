@@ -51,7 +51,7 @@ static void test_joiner_leaves(void **state)
 		old_node_appears(&w, CORE_PROTOCOL - 1, active_generation);
 		assert_int_equal(w.retired, 1);
 		assert_int_equal(w.retire_reason, REASON_VERSION);
-		assert_non_null(strstr(w.retire_text, "Upgrade all nodes to 0.7.0 first"));
+		assert_non_null(strstr(w.retire_text, "Upgrade to 0.7.0 first"));
 		assert_int_equal(w.sent[0], MCAST_STATE);
 		assert_int_equal(wait_for_request(&w), 60000);
 		core_free(c);

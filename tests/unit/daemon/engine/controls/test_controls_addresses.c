@@ -70,7 +70,7 @@ static void test_addresses(void **state)
 	(void)state;
 	memcpy(ip + 8, (uint8_t[]){ 192, 0, 2, 210 }, 4);
 	expect_refused(p, 0, CTDB_CONTROL_GET_PUBLIC_IP_INFO, ip + 4, 28, "smbd");
-	expect_refused(p, 1, CTDB_CONTROL_TAKEOVER_IP, ip, 32, "move RESOURCE");
+	expect_refused(p, 1, CTDB_CONTROL_TAKEOVER_IP, ip, 32, "--move -r RESOURCE");
 	peer_command(p, WORLD_ADDRESS_HERE);
 	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_GET_PUBLIC_IPS, NULL, 0, &a), 0);
 	c = cursor_of(a.control.data.p, a.control.data.len);
@@ -87,7 +87,7 @@ static void test_addresses(void **state)
 	assert_int_equal(iface.references, 1);
 	assert_int_equal(peer_control(p, 0, CTDB_CONTROL_GET_IFACES, NULL, 0, &a), 0);
 	assert_int_equal(answer_number(&a), 1);
-	expect_refused(p, 0, CTDB_CONTROL_RELEASE_IP, ip, 32, "move p_ip");
+	expect_refused(p, 0, CTDB_CONTROL_RELEASE_IP, ip, 32, "--move -r p_ip");
 	expect_refused(p, 0, COTDB_CONTROL_ADDRESSES, "", 0, "not for clients");
 	expect_refused(p, 1, COTDB_CONTROL_ADDRESSES, "", 0, "not for clients");
 	assert_true(status_says(p, "\"addresses\":[{\"address\":\"" WORLD_ADDRESS
