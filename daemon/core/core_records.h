@@ -35,7 +35,6 @@ struct core_db_info {
 	bool is_behind;
 	bool is_lost; /* ... and no member has a good one */
 	struct pnn source;
-	/* If is_lost: the version that an absent node has; generation and tag 0: none */
 	struct core_db_count count;
 };
 /* Database number i, in the order of attaching; -ENOENT after the last */

@@ -17,7 +17,7 @@
 
 #define GLUSTER_TYPE "fuse.glusterfs"
 
-static bool caches_may_lose_writes(const char *mount_type)
+bool caches_may_lose_writes(const char *mount_type)
 {
 	return smb_list_has_exactly(GLUSTER_TYPE " fuse.ceph-fuse fuse.ceph", mount_type);
 }

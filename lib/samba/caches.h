@@ -27,6 +27,8 @@
 #define CACHE_QUICK_READ   "quick-read"
 #define CEPH_NO_PAGES	   "fuse_disable_pagecache"
 
+/* Whether mounts of that type have to be tested */
+bool caches_may_lose_writes(const char *mount_type);
 bool mount_is_gluster(const struct mount *m);
 /* The GlusterFS volume in a source such as "fs1:/files/directory"; "" for any other mount */
 void mount_volume(const struct mount *m, char volume[NAME_MAX + 1]);

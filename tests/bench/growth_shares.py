@@ -11,10 +11,11 @@ from harness import Cluster                                                     
 from setting_up import OPTIONS, TAKE_OVER, mount, ssh_allow                     # noqa: E402
 
 SIZES = 400, 4000
-# Gives each share a list of mounts in one transaction, as release 0.5 has left them
-LISTS_ADD = """{ printf 'Windows Registry Editor Version 5.00\\n\\n'; for share in $(ls /clusterfs/all); do
-    printf '[HKLM\\\\SOFTWARE\\\\Samba\\\\smbconf\\\\%s]\\n"fileid:mntdir allow"="/clusterfs"\\n\\n' $share; done
-    } >/run/lists.reg && net registry import /run/lists.reg && crm_attribute --name cotdb-setup-mount-lists --delete"""
+# Takes write-through from each share in one transaction, as release 0.7 has left them
+WRITE_THROUGH_DELETE = """{ printf 'Windows Registry Editor Version 5.00\\n\\n'; for share in $(ls /clusterfs/all); do
+    printf '[HKLM\\\\SOFTWARE\\\\Samba\\\\smbconf\\\\%s]\\n"sync always"=-\\n\\n' $share; done
+    } >/run/shares.reg && net registry import /run/shares.reg"""
+WRITING_THROUGH = "net conf list | awk '/sync always = yes/ { n++ } END { print n + 0 }'"
 
 
 def timed(c: Cluster, command: str) -> float:
@@ -33,10 +34,12 @@ def measure(shares: int) -> dict[str, float]:
                 >/etc/samba/smb.conf""")
         times = {"plan": timed(c, TAKE_OVER + " --dry-run"), "run": timed(c, TAKE_OVER + " --yes"),
                  "a later run without changes": timed(c, "cotdb setup")}
-        c.sh(1, LISTS_ADD, 1800)
-        c.wait("health is OK", lambda: c.run(1, "cotdb health").returncode == 0, 120, 1)
+        c.sh(1, WRITE_THROUGH_DELETE, 1800)
+        left = int(c.sh(1, WRITING_THROUGH))
+        c.wait("health knows all", lambda: c.run(1, "cotdb health").returncode in (0, 1), 120, 1)
         times["a later run that changes each share"] = timed(c, "cotdb setup --yes")
-        if "mntdir" in c.sh(1, "net conf list") or len(c.sh(2, "net conf listshares").split()) != shares + 1:
+        if int(c.sh(1, WRITING_THROUGH)) != left + shares or \
+                len(c.sh(2, "net conf listshares").split()) != shares + 1:
             sys.exit("growth: the registry is not what setup was to make")
         times["--undo"] = timed(c, "cotdb setup --undo --yes")
         return times

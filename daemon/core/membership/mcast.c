@@ -417,11 +417,6 @@ int mcast_activate_in(struct core *c, struct member *from, uint8_t type, struct 
 	if (c->view->fsm.state != CORE_VIEW_GATED || c->view->plan_generation != 0 ||
 	    generation <= c->membership->generation || generation <= c->active.generation)
 		return 0; /* the second of two */
-	/* It has taken the lead because the active members could not. It would have them fenced if they said nothing. */
-	if (!from->is_compatible) {
-		mcast_send_restart(c);
-		return 0;
-	}
 	in = core_alloc((n + 1) * sizeof(*in));
 	for (uint32_t i = 0; i < n; i++)
 		if (incarnation_read(s, &in[i]) || (m = view_member(c, in[i].pnn)) == NULL ||
@@ -436,7 +431,8 @@ int mcast_activate_in(struct core *c, struct member *from, uint8_t type, struct 
 		m->kept_out =
 		    why > REASON_NONE && why < REASON_COUNT ? (enum reason)why : REASON_TOPOLOGY;
 	}
-	view_promise(c, from->pnn, generation, in, n);
+	if (version_check_plan(c, from, in, n))
+		view_promise(c, from->pnn, generation, in, n);
 	free(in);
 	return 0;
 bad:

@@ -297,6 +297,9 @@ void view_free(struct core *c);
 void version_read(struct member *m, uint32_t lowest, uint32_t highest); /* from its STATE */
 /* Once the joiners are known. False: this node has retired, because a member's release is too old. */
 bool version_check(struct core *c);
+/* False: the plan has such a member, or comes from one. This node has then retired, or asked for a new view. */
+bool version_check_plan(struct core *c, const struct member *leader, const struct incarnation *plan,
+			size_t n);
 
 /* mcast.c: what members multicast */
 /* The type is in it. size: of the whole message at most, the byte of the type included. Lent until the next one */

@@ -17,11 +17,23 @@ void version_read(struct member *m, uint32_t lowest, uint32_t highest)
 	m->is_compatible = m->is_readable && highest >= CORE_PROTOCOL;
 }
 
+static void version_refuse(struct core *c, const struct member *old)
+{
+	char text[GATE_TEXT_SIZE];
+
+	/* It has to fit into an agent's exit reason (lib/exit_reason.h) */
+	(void)snprintf(text, sizeof(text),
+		       "%.64s runs 0.5 or older. Upgrade to 0.7.0 first, or stop all nodes and "
+		       "upgrade them together",
+		       node_name(c, old->pnn));
+	c->is_retired = true;
+	c->ops->retire(c->world, REASON_VERSION, text);
+}
+
 bool version_check(struct core *c)
 {
 	const struct member *old = nullptr;
 	bool is_served_here = false;
-	char text[GATE_TEXT_SIZE];
 
 	VIEW_EACH (m, c->view) {
 		is_served_here |= m->is_compatible && !m->is_joiner;
@@ -36,12 +48,25 @@ bool version_check(struct core *c)
 			 node_label(c, old->pnn).text);
 		return true;
 	}
-	/* It has to fit into an agent's exit reason (lib/exit_reason.h) */
-	(void)snprintf(text, sizeof(text),
-		       "%.64s runs 0.5 or older. Upgrade to 0.7.0 first, or stop all nodes and "
-		       "upgrade them together",
-		       node_name(c, old->pnn));
-	c->is_retired = true;
-	c->ops->retire(c->world, REASON_VERSION, text);
+	version_refuse(c, old);
+	return false;
+}
+
+/* Such a plan comes from an old member that leads because the active ones could not, or from release 0.7, which admits
+ * old joiners. Its leader would have this node fenced if it said nothing. */
+bool version_check_plan(struct core *c, const struct member *leader, const struct incarnation *plan,
+			size_t n)
+{
+	const struct member *old = leader->is_compatible ? nullptr : leader;
+
+	for (size_t i = 0; i < n; i++)
+		if (!view_member(c, plan[i].pnn)->is_compatible)
+			old = view_member(c, plan[i].pnn);
+	if (old == nullptr)
+		return true;
+	if (view_member(c, c->self)->is_joiner)
+		version_refuse(c, old);
+	else
+		mcast_send_restart(c);
 	return false;
 }

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-3.0-or-later
 """A cluster of release 0.7 encrypts as soon as one node is upgraded, without a change to the CIB."""
+import json
 import os
 import sys
 
@@ -9,10 +10,17 @@ import release
 
 sys.path.insert(0, release.HERE + "/../samba")
 from setting_up import SETUP, answer, begin, health_problems, prepare_by_hand, smbd        # noqa: E402
-from test_setup_0_4 import upgrade                                              # noqa: E402
 from wire import shows_hash                                                     # noqa: E402
 
 RESOURCES = "cibadmin --query --scope resources"
+
+
+def upgrade(c, k, new):
+    c.standby(k, at=k, wait=True)
+    c.wait("its daemon has stopped", lambda: not c.daemon(k), 30)
+    c.sandbox("install", f"node{k}", new)
+    c.online(k, at=k, wait=True)
+    c.sh(k, "cotdb wait-serving", 300)
 
 
 @pytest.mark.long
@@ -33,6 +41,8 @@ def test_rolling_upgrade(cluster, monkeypatch):
         for asked in 1, 2:
             said = c.output(asked, "cotdb check", (0, 1)) + str(health_problems(c, asked))
             assert "0 errors" in said and "encrypt" not in said and ("mixed-versions" in said) == (k == 2), said
+            c.wait("health knows all", lambda: not json.loads(c.run(asked, "cotdb health --json").stdout)["unknown"],
+                   60, 1)
         assert c.daemon(other)["engine_pid"] == engine
     assert c.sh(1, RESOURCES) == resources
     assert c.fencings() == c.failures(1) == []

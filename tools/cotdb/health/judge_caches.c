@@ -3,7 +3,9 @@
 #include "config.h"
 #include "judge.h"
 
-/* A node that has not listed its mounts may serve any */
+#include "lib/samba/caches.h"
+
+/* A node of release 0.7 does not say which of its mounts matter */
 static bool is_served_elsewhere(const struct judge *j, const struct node *n, const char *directory)
 {
 	FOR_EACH_NODE (other, j)
@@ -32,6 +34,15 @@ static void mount_judge(struct judge *j, const struct node *n, json *mount)
 				field_text(mount, "why", "?"));
 }
 
+/* Release 0.7 has no such task */
+static void old_node_judge(struct judge *j, const struct node *n)
+{
+	FOR_EACH_IN (storage, field(n->serving, "storage"))
+		if (caches_may_lose_writes(field_text(storage, "type", "")))
+			not_tested_addf(j, "whether %s loses writes on %s: its release is older",
+					field_text(storage, "mount", "?"), n->name);
+}
+
 void judge_caches(struct judge *j)
 {
 	FOR_EACH_NODE (n, j) {
@@ -39,7 +50,9 @@ void judge_caches(struct judge *j)
 
 		if (!n->is_tested)
 			continue;
-		if (field(task, "error") != nullptr) /* the last result still counts */
+		if (task == nullptr)
+			old_node_judge(j, n);
+		else if (field(task, "error") != nullptr) /* the last result still counts */
 			not_tested_addf(j, "whether the mounts of %s lose writes: %s", n->name,
 					field_text(task, "error", "?"));
 		else if (field(n->serving, "config.age_ms") != nullptr)

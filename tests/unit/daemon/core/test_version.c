@@ -58,15 +58,10 @@ static void test_joiner_leaves(void **state)
 	}
 }
 
-static void test_plan_of_an_old_leader_is_not_accepted(void **state)
+static void plan_of_both_in(struct core *c, const struct member *leader)
 {
-	struct world w;
-	struct core *c = node_alone(&w);
-	struct writer plan;
+	struct writer plan = mcast_view(c, MCAST_ACTIVATE, 36);
 
-	(void)state;
-	old_node_appears(&w, CORE_PROTOCOL - 1, 0);
-	plan = mcast_view(c, MCAST_ACTIVATE, 36);
 	writer_u32(&plan, core_generation(c) + 1);
 	writer_u32(&plan, 2);
 	for (uint32_t pnn = 0; pnn < 2; pnn++) {
@@ -74,11 +69,27 @@ static void test_plan_of_an_old_leader_is_not_accepted(void **state)
 		writer_u64(&plan, c->view->member[pnn].boot_id);
 	}
 	writer_u32(&plan, 0);
-	peer_multicast(c, &plan);
-	assert_int_equal(w.sent[0], MCAST_RESTART);
-	assert_int_equal(c->view->plan_generation, 0);
-	assert_int_equal(w.retired, 0);
-	core_free(c);
+	core_multicast(c, leader->pnn, leader->pid, slice_of(plan.p, plan.len));
+}
+
+/* As its leader, node1 stands in for a node of release 0.7 */
+static void test_plan_with_an_old_member_is_not_accepted(void **state)
+{
+	(void)state;
+	for (size_t leader = 0; leader < 2; leader++) {
+		for (unsigned int is_joiner = 0; is_joiner < 2; is_joiner++) {
+			struct world w;
+			struct core *c = node_alone(&w);
+
+			old_node_appears(&w, CORE_PROTOCOL - 1, 0);
+			view_member(c, c->self)->is_joiner = is_joiner;
+			plan_of_both_in(c, &c->view->member[leader]);
+			assert_int_equal(c->view->plan_generation, 0);
+			assert_int_equal(w.retired, is_joiner);
+			assert_int_equal(w.sent[0] == MCAST_RESTART, !is_joiner);
+			core_free(c);
+		}
+	}
 }
 
 int main(void)
@@ -86,7 +97,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_old_joiner_is_kept_out),
 		cmocka_unit_test(test_joiner_leaves),
-		cmocka_unit_test(test_plan_of_an_old_leader_is_not_accepted),
+		cmocka_unit_test(test_plan_with_an_old_member_is_not_accepted),
 	};
 
 	return cmocka_run_group_tests(tests, nullptr, nullptr);
