@@ -118,17 +118,30 @@ static void overlaps_follow(const struct search *q, char *const *places, json *c
 	free(mixed);
 }
 
+static bool stays_smb_only(const struct search *q, size_t section)
+{
+	const struct choice *c = &q->choices[section];
+
+	return !c->is_fresh && c->named == SHARE_UNDECIDED &&
+	       share_is_for_files(q->conf, section) &&
+	       share_kind_of(q->conf, section) == SHARE_SMB_ONLY;
+}
+
+/* For each named share, one of the other kind that reaches the same files */
 static void neighbours_find(const struct search *q, char *const *places, json *neighbours)
 {
-	for (size_t i = 1; i < q->conf->n_sections; i++)
-		for (size_t k = 1; q->choices[i].named == SHARE_SMB_ONLY && k < q->conf->n_sections;
-		     k++)
-			if (has_posix_locks(q, k) && places_overlap(places[i], places[k]))
+	for (size_t i = 1; i < q->conf->n_sections; i++) {
+		const enum share_kind kind = q->choices[i].named;
+
+		for (size_t k = 1; kind != SHARE_UNDECIDED && k < q->conf->n_sections; k++)
+			if ((kind == SHARE_MIXED ? stays_smb_only(q, k) : has_posix_locks(q, k)) &&
+			    places_overlap(places[i], places[k]))
 				cause_set(neighbours, i, text_copy(q->conf->sections[k].name));
+	}
 }
 
 /* In a child, since it looks into filesystems. Prints three lists by section: "exports" has an export that the share
- * overlaps, "neighbours" such a share with POSIX locks, and "mixed" the reason why a new share is mixed by default. */
+ * overlaps, "neighbours" such a share of the other kind, and "mixed" the reason why a new share is mixed by default. */
 static int users_print(const void *arg)
 {
 	const struct search *q = arg;
@@ -235,6 +248,7 @@ static void named_add(struct setup *s, const struct smb_conf *conf, size_t secti
 {
 	const char *name = conf->sections[section].name;
 	const enum share_kind kind = kind_named(s, name);
+	struct registry_change *change;
 
 	if (kind == SHARE_SMB_ONLY && export != nullptr)
 		setup_refuse(s,
@@ -250,6 +264,13 @@ static void named_add(struct setup *s, const struct smb_conf *conf, size_t secti
 		    name);
 	else if (kind == SHARE_MIXED || texts_have_name(&s->smb_only, name))
 		settings_add(conf, section, kind, true, changes);
+	change = registry_change_find(changes, name);
+	if (change == nullptr || change->effect != nullptr || has_settings_of(conf, section, kind))
+		return;
+	change->effect = text_copy(
+	    kind == SHARE_MIXED
+		? "is mixed: its clients cache nothing, and lose their open files at each move"
+		: "is for SMB alone: NFS clients and local programs do not see its locks");
 }
 
 /* neighbour may be nullptr */
@@ -260,6 +281,15 @@ static void neighbour_name(struct setup *s, const char *share, const char *neigh
 
 	if (neighbour == nullptr)
 		return;
+	if (kind_named(s, share) == SHARE_MIXED) {
+		setup_refuse(
+		    s,
+		    "[%1$s] overlaps [%2$s], which is for SMB alone, so other programs would "
+		    "not see the locks of that share's clients; add --mixed %2$s, or "
+		    "--smb-only %2$s if its clients never use the files of [%1$s]",
+		    share, neighbour);
+		return;
+	}
 	texts_add(&names, "%s", neighbour);
 	text =
 	    text_format("it has POSIX locks, and overlaps [%1$s]; local programs must not use the "
@@ -306,7 +336,7 @@ void kinds_compare(struct setup *s, const struct smb_conf *conf, struct registry
 	bool has_work = false;
 
 	for (size_t i = 1; i < conf->n_sections; i++)
-		has_work |= choices[i].is_fresh || choices[i].named == SHARE_SMB_ONLY;
+		has_work |= choices[i].is_fresh || choices[i].named != SHARE_UNDECIDED;
 	if (has_work) {
 		found = command_json(users_print, &(struct search){ s->cib, conf, choices });
 		by_global =

@@ -109,6 +109,13 @@ def test_new_shares(cluster):
     assert [is_mixed(c, *share) for share in (("projects",) * 2, ("scans",) * 2, ("inbox", "scans/in"))] == \
         [False, True, True]
     assert writes_through(c, client("scans", PLAIN))
+    assert "[scans] is mixed: its clients cache nothing" in str(done["plan"])
+
+    # Local programs would miss the locks that clients take through the outer share
+    inner = "cotdb setup --share inner=/clusterfs/projects/in --mixed inner"
+    refuses(c, inner, "overlaps .projects., which is for SMB alone")
+    assert "[projects] is mixed" in str(answer(c, 1, inner + " --mixed projects --dry-run")["plan"])
+    assert "must not use the files of [projects]" in str(answer(c, 1, inner + " --smb-only projects --dry-run")["kept"])
 
     home = int(c.alias(places(c)[ADDRESS])[4:])
     ledger = client("projects", DURABLE, ADDRESS, "ledger")
