@@ -20,7 +20,7 @@ tested := $(filter-out %/cib_corosync.o %/cib_fetch.o %/cib_schema.o,$(call obje
 		deletions/* status/* waits/* realtime transport/transport_crypt transport/transport_handshake) \
 	daemon/core/* daemon/core/*/* lib/cib/* lib/samba/* daemon/files/store_judge \
 	$(addprefix tools/,check/cib_* check/fix_layout check/findings common/clean common/quote common/tar \
-		check/env_file check/sbd_conf \
+		check/env_file check/sbd_conf common/command_exists common/fix_text \
 		common/text_list cotdb/db/archive cotdb/db/backup_file cotdb/db/backup_write layout/addresses \
 		layout/cluster layout/p* layout/xml nfs_conf/[c-js]* nfs_conf/re* nfs_conf/value)))
 fuzzers := $(basename $(notdir $(call objects,tests/fuzz/fuzz_*)))

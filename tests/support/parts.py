@@ -9,7 +9,7 @@ FULL, ROTATION = "full", "rotation"
 PART_MINUTES, ALL_MINUTES = 90, 300     # the most for one part, and for all together
 # Directories and titles, where * stands for any text. The longest one that fits a test decides.
 MEMBERS = {
-    "databases": """bench chaos cluster ctdb filesystems fuzz model sim
+    "databases": """bench chaos cluster ctdb filesystems model sim
         samba/accept-loss samba/answers* samba/compare samba/deletions samba/doubt samba/faults samba/handle-ids
         samba/impatient samba/kept-out samba/kill samba/local-opens samba/lock-waits samba/logins samba/old-records
         samba/questions samba/recall samba/restore-ids samba/root* samba/run-files samba/second-site samba/secrets""",
