@@ -206,7 +206,7 @@ static void round_fill(struct core *c, struct round *r, uint32_t db_id, struct w
 			break;
 		if (e->db_id != db_id)
 			continue;
-		/* No member may know VOID now, but a push that is under way can still reach one that joins */
+		/* This node may be alone now, but a push that is under way can still reach one that joins */
 		rc = r->awaited.n > 0 || c->records->pushes_n > 0 ? emptied_limit(c, e, &rsn)
 								  : -ENOENT;
 		if (rc == -ENOENT || (rc == 0 && r->awaited.n == 0)) {
