@@ -195,6 +195,7 @@ static void round_fill(struct core *c, struct round *r, uint32_t db_id, struct w
 {
 	struct voids *v = c->records->voids;
 	const uint64_t now = core_now(c);
+	const bool is_alone = c->active.n == 1;
 	size_t seen = 0;
 
 	TAILQ_EACH (e, &v->unsent, in_queue) {
@@ -207,9 +208,8 @@ static void round_fill(struct core *c, struct round *r, uint32_t db_id, struct w
 		if (e->db_id != db_id)
 			continue;
 		/* This node may be alone now, but a push that is under way can still reach one that joins */
-		rc = r->awaited.n > 0 || c->records->pushes_n > 0 ? emptied_limit(c, e, &rsn)
-								  : -ENOENT;
-		if (rc == -ENOENT || (rc == 0 && r->awaited.n == 0)) {
+		rc = is_alone && c->records->pushes_n == 0 ? -ENOENT : emptied_limit(c, e, &rsn);
+		if (rc == -ENOENT || (rc == 0 && is_alone)) {
 			emptied_free(c, e);
 		} else if (rc != 0) {
 			emptied_retry(c, e);
@@ -233,12 +233,6 @@ static void round_begin(struct core *c, uint32_t db_id)
 	struct round *r = core_alloc(sizeof(*r));
 
 	TAILQ_INIT(&r->sent);
-	for (size_t i = 0; i < c->active.n; i++) {
-		const struct pnn pnn = c->active.inc[i].pnn;
-
-		if (!node_is_self(c, pnn))
-			node_set_add(&r->awaited, pnn);
-	}
 	round_fill(c, r, db_id, &w);
 	if (r->n == 0) {
 		free(r);
@@ -248,9 +242,7 @@ static void round_begin(struct core *c, uint32_t db_id)
 	p.ticket = r->ticket = ++v->last_ticket;
 	p.n = r->n;
 	p.data = slice_of(w.p, w.len);
-	for (size_t i = 0; i < c->active.n; i++)
-		if (node_set_has(&r->awaited, c->active.inc[i].pnn))
-			packet_send(c, c->active.inc[i].pnn, &p);
+	packet_ask_others(c, &p, &r->awaited);
 }
 
 uint64_t void_deadline(const struct core *c)

@@ -89,6 +89,25 @@ static void test_unsent(void **state)
 	core_free(c);
 }
 
+/* A push that is under way can reach a node that joins later, so its record must not be forgotten before */
+static void test_lone_node_with_a_push(void **state)
+{
+	struct world w;
+	struct core *c = begin(&w);
+
+	(void)state;
+	peer_ends(&w);
+	assert_int_equal(c->active.n, 1);
+	w.is_locked_outside = true;
+	assert_int_equal(core_push(c, DB, KEY, &w.header, slice_of("old", 3)), 0);
+	core_emptied(c, DB, KEY, &w.header);
+	w.now += LATER_MS;
+	core_tick(c);
+	assert_int_equal(c->records->pushes_n, 1);
+	assert_int_equal(c->count.voids_pending, 1);
+	core_free(c);
+}
+
 /* Reports merge, and the record is not forgotten before the right answer has come */
 static void test_round(void **state)
 {
@@ -151,9 +170,8 @@ static void test_receiver(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(test_unsent),
-		cmocka_unit_test(test_round),
-		cmocka_unit_test(test_silent_peer),
+		cmocka_unit_test(test_unsent),	 cmocka_unit_test(test_lone_node_with_a_push),
+		cmocka_unit_test(test_round),	 cmocka_unit_test(test_silent_peer),
 		cmocka_unit_test(test_receiver),
 	};
 
