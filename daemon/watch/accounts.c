@@ -25,13 +25,15 @@
 /* A node that has just become wrong does not wait for that multiple: the others may follow before its addresses move */
 #define FRESH_MS 30000U
 
+/* The file is mapped, because a traverse would otherwise read each of its 100,001 chains with a system call. Only jobs
+ * call this, so a disk's error ends no more than a job. */
 struct tdb_context *accounts_database_open(const struct watch *w, const char *name)
 {
 	char path[PATH_MAX];
 
 	(void)snprintf(path, sizeof(path), "%s/%s.%u", w->options.text[OPTION_persistent_dir], name,
 		       w->pnn);
-	return tdb_open(path, 0, TDB_NOLOCK | TDB_NOMMAP, O_RDONLY, 0);
+	return tdb_open(path, 0, TDB_NOLOCK, O_RDONLY, 0);
 }
 
 /* Samba's struct dom_sid: u8 revision, u8 n, 6 bytes of authority in big endian, 15 x u32 */
