@@ -290,7 +290,7 @@ static size_t users_pack(json *table, json *facts)
 	size_t bytes = 0, omitted = 0;
 
 	json_object_object_add(facts, "users", uids);
-	add_bool(facts, "has_user_origins", true);
+	add_bool(facts, "has_user_origins", true); /* release 0.7 asks for it */
 	FOR_EACH_MEMBER (m, field(table, "users")) {
 		json *uid = field(lh_entry_v(m), "uid");
 		char *text = user_pack(member_name(m), lh_entry_v(m));
@@ -365,7 +365,7 @@ void account_table_pack(json *table, json *scope, json *facts)
 }
 
 /* details may be NULL */
-static json *user_unpack(const char *key, json *uid, const char *details, bool has_origin)
+static json *user_unpack(const char *key, json *uid, const char *details)
 {
 	json *user = json_object_new_object();
 	char *rest, *home, *name;
@@ -374,8 +374,7 @@ static json *user_unpack(const char *key, json *uid, const char *details, bool h
 	add_text(user, "name", key);
 	if (details == NULL)
 		return user;
-	if (has_origin)
-		add_bool(user, "is_looked_up", details[0] == '+');
+	add_bool(user, "is_looked_up", details[0] == '+');
 	add_number(user, "gid", strtoul(details, &rest, 10));
 	if ((*rest == ':' ? asprintf(&home, "%s", rest + 1) : asprintf(&home, HOMES "%s", key)) < 0)
 		abort();
@@ -409,7 +408,6 @@ static json *group_unpack(const char *text)
 
 json *account_table_unpack(json *facts)
 {
-	const bool has_origins = field_bool(facts, "has_user_origins", false);
 	json *users, *groups;
 	size_t i = 0;
 
@@ -420,11 +418,10 @@ json *account_table_unpack(json *facts)
 	FOR_EACH_MEMBER (m, field(facts, "users")) {
 		const char *details = json_object_get_string(field_at(facts, "user_details", i++));
 
-		json_object_object_add(
-		    users, member_name(m),
-		    lh_entry_v(m) != NULL
-			? user_unpack(member_name(m), lh_entry_v(m), details, has_origins)
-			: NULL);
+		json_object_object_add(users, member_name(m),
+				       lh_entry_v(m) != NULL
+					   ? user_unpack(member_name(m), lh_entry_v(m), details)
+					   : NULL);
 	}
 	FOR_EACH_MEMBER (m, field(facts, "groups"))
 		json_object_object_add(groups, member_name(m),

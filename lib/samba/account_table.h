@@ -5,7 +5,6 @@
  * A table is a JSON object. A null in place of an account means that the node lacks it.
  *
  *   "users"   { KEY: { "uid", "gid", "home", "name", "is_looked_up" } }
- *             Release 0.6 does not report "is_looked_up" of a user.
  *   "groups"  { NAME: { "gid", "is_looked_up", "members": { KEY: null } } }  without "members" if there are too many
  *   "has_all_groups"  a group that is not in the table is not in /etc/group either
  *   "omitted"         how many users and lists of members are not in it
@@ -41,7 +40,7 @@ json *account_table_unpack(json *facts);
 /* ---- account_compare.c ---- */
 
 enum account_origin {
-	ORIGIN_UNKNOWN,	  /* the node lacks the account, or its release does not say */
+	ORIGIN_UNKNOWN,	  /* the node lacks the account, or has not said */
 	ORIGIN_FILES,	  /* /etc/passwd or /etc/group */
 	ORIGIN_DIRECTORY, /* any other name service, such as sssd */
 };

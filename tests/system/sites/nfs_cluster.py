@@ -10,6 +10,7 @@ FIRST, SECOND = "10.77.0.201", "10.77.0.202"
 EXPORTS = "/clusterfs/.cotdb/exports.conf"
 RECORDS = f"/clusterfs/.cotdb/nfs-{FIRST}"
 AGENT = "/usr/lib/ocf/resource.d/cotdb/nfs"
+STEPS_PROGRAM = "/usr/libexec/cotdb/cotdb-nfs-steps"
 RELOAD = "pkill -HUP -x ganesha.nfsd"
 PAGE = page.sections("doc/nfs.md")
 STEPS = PAGE["Add it to a cluster"]

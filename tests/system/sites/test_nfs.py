@@ -9,7 +9,7 @@ import nfs_cluster
 import setting_up
 from fix_claims import tries
 from harness import build
-from nfs_cluster import AGENT, EXPORTS, FIRST, RECORDS, SECOND, holder, is_in_grace, move, wait_served
+from nfs_cluster import EXPORTS, FIRST, RECORDS, SECOND, STEPS_PROGRAM, holder, is_in_grace, move, wait_served
 from nfs_locks import Clients, node_loss, planned_work
 
 ABSENT = "10.77.0.99-(6:absent)"    # as Ganesha names a client's record
@@ -72,7 +72,7 @@ def check_failures(c):
     c.wait("the other server begins its grace period", lambda: is_in_grace(c, other, SECOND), 2, 0.1)
     c.wait("its start fails", lambda: any("cannot serve export 1" in one["exitreason"] for one in c.failures(1)), 40, 1)
     c.settle()
-    assert [c.run(k, f"{AGENT} settled {servers}").returncode for servers in ("", 1, 2)] == [0, 1, 0]
+    assert [c.run(k, f"{STEPS_PROGRAM} settled {servers}").returncode for servers in ("", 1, 2)] == [0, 1, 0]
     c.clean_up(wait=True)
     assert (holder(c, "p_ip1"), holder(c, "p_ip1_nfs"), c.run(k, "pidof ganesha.nfsd").stdout) == (k, 0, "")
     setting_up.write(c, nfs_cluster.exports_of_page().replace("VFS", "'GLUSTER'"), EXPORTS)

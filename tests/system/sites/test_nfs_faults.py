@@ -117,7 +117,7 @@ def check_request_in_progress(c, disk, lock):
 
 def check_unkillable(c, disk):
     """A write keeps Ganesha in the kernel. Pacemaker would fence the node for this stop."""
-    is_only_busy = f"cd {run_directory(FIRST)} && /usr/libexec/cotdb/cotdb-nfs-steps is_only_busy"
+    is_only_busy = f"cd {run_directory(FIRST)} && {nfs_cluster.STEPS_PROGRAM} is_only_busy"
     writer = opened(c, FIRST, "projects/other")
     c.set_meta("p_ip1_nfs", "maintenance", "true", wait=True)
     writer.socket.settimeout(2)

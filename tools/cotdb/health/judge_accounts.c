@@ -32,7 +32,7 @@ struct differences {
 	struct names missing; /* the users whom one node lacks */
 };
 
-/* Whether the nodes' caches explain the difference. That takes a node which times it, as release 0.6 does not. */
+/* Whether the nodes' caches explain the difference. That takes a node which times it. */
 static bool is_lagging(const struct differences *all, const struct account_difference *d)
 {
 	const struct node *const both[] = { all->first, all->n };
