@@ -68,15 +68,23 @@ static bool is_default_wanted(const struct choice *c)
 	return c->is_fresh && c->named == SHARE_UNDECIDED;
 }
 
-static bool has_posix_locks(const struct search *q, size_t section)
+/* Whether it is a share whose kind this run leaves as it is. One that is unavailable now may be opened again. */
+static bool keeps_kind(const struct search *q, size_t section)
 {
 	const struct choice *c = &q->choices[section];
 
-	if (c->is_fresh || c->named != SHARE_UNDECIDED)
-		return c->named == SHARE_MIXED;
-	/* A share that is unavailable now may be opened again */
-	return share_is_for_files(q->conf, section) &&
-	       share_kind_of(q->conf, section) != SHARE_SMB_ONLY;
+	return !c->is_fresh && c->named == SHARE_UNDECIDED && share_is_for_files(q->conf, section);
+}
+
+static bool stays_smb_only(const struct search *q, size_t section)
+{
+	return keeps_kind(q, section) && share_kind_of(q->conf, section) == SHARE_SMB_ONLY;
+}
+
+static bool has_posix_locks(const struct search *q, size_t section)
+{
+	return q->choices[section].named == SHARE_MIXED ||
+	       (keeps_kind(q, section) && !stays_smb_only(q, section));
 }
 
 /* Takes the text */
@@ -116,15 +124,6 @@ static void overlaps_follow(const struct search *q, char *const *places, json *c
 			mixed[n_mixed++] = i;
 		}
 	free(mixed);
-}
-
-static bool stays_smb_only(const struct search *q, size_t section)
-{
-	const struct choice *c = &q->choices[section];
-
-	return !c->is_fresh && c->named == SHARE_UNDECIDED &&
-	       share_is_for_files(q->conf, section) &&
-	       share_kind_of(q->conf, section) == SHARE_SMB_ONLY;
 }
 
 /* For each named share, one of the other kind that reaches the same files */
