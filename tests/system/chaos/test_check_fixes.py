@@ -421,7 +421,7 @@ def _(r):
 @OF_HEALTH.add("settings", "resource-failed")
 def _(r):
     r.c.sh(1, f"crm_attribute --lifetime reboot -N {r.c.name(2)} -n 'fail-count-p_ip1#start_0' -v INFINITY")
-    r.do(advice(r, "resource-failed", "cleanup"), "crm resource [^;]*")
+    r.do(advice(r, "resource-failed", "cleanup"), "crm_resource .*")
     r.expect_fixed(1, "resource-failed")
 
 
