@@ -211,7 +211,7 @@ static int32_t restore_wipe(struct control_request *r, struct control_answer *a,
 		return control_refuse_inactive(r->clients, a);
 	return control_refuse(
 	    a, rc == -EOPNOTSUPP
-		   ? "a node runs an older release, which cannot wipe a volatile database"
+		   ? "a node runs a release that this one cannot work with; see cotdb status"
 		   : "cannot wipe the database");
 }
 

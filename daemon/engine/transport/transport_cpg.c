@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * transport_cpg.c: the transport "cpg": packets go over corosync's CPG to peers that have it too,
- * and over TCP to all others. So nodes can be changed one by one, and older releases are reached.
+ * and over TCP to all others. So nodes can be changed one by one.
  *
  * Each pair of nodes has a group of its own, joined when the engine starts: whether the peer is in
  * it decides how it is reached. In one group for all, every engine would be woken for all packets,

@@ -184,7 +184,7 @@ static bool wait_is_for_floor(const struct clients *s, const struct wait *x)
 	       x->node[0] == s->leader;
 }
 
-/* The holder's node has not answered waits_ask(), as an older release never does */
+/* The holder's node has not answered waits_ask() */
 static bool holder_may_wait(const struct wait *x)
 {
 	return x->kind == WAIT_SAMBA && x->holder.state == '?';
