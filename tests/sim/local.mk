@@ -16,7 +16,5 @@ tests_sim_sim_SOURCES = \
 	tests/sim/store_lock.c tests/sim/store_retire.c tests/sim/store_sweep.c tests/sim/supervisor.c \
 	tests/sim/trace.c tests/sim/traverse.c tests/sim/void.c tests/sim/wipe.c
 tests_sim_sim_LDADD = libcore.a libcommon.a libcotdb-base.a $(QB_LIBS) $(SODIUM_LIBS) $(ZSTD_LIBS)
-# 200 seeds
-TESTS += tests/sim/sim
 # What it has to find
 TESTS += tests/sim/test-mutants

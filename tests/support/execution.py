@@ -18,6 +18,8 @@ from results import FAILED, NOT_RUN, PASSED, Result
 from selection import PYTEST, SOURCE
 
 CODES = {0: PASSED, 77: NOT_RUN}
+# If the kernel groups processes by session, a policy counts only within one: see "autogroup" in sched(7)
+LOWEST_PRIORITY = ["sh", "-c", 'echo 19 2>/dev/null >/proc/self/autogroup; exec chrt --idle 0 "$@"', "sh"]
 GRACE_S = 10        # for a test that is interrupted, to say where it was
 
 
@@ -85,7 +87,7 @@ def run(test, log: Path, interrupted: threading.Event, more: dict[str, str]) -> 
     """None if it was interrupted. more: for its environment."""
     report = log.with_suffix(".xml") if test.function else None
     argv = [*PYTEST, "--tb=short", "-qs", f"--junitxml={report}", f"{test.path}::{test.function}"] if report else \
-        [SOURCE / test.path]
+        [*LOWEST_PRIORITY * test.is_in_gaps, SOURCE / test.path]
     limit_s = test.limit_s + int(more.get("SOAK_SECONDS", 0))
     log.with_suffix(".xml").unlink(missing_ok=True)
     cgroup = None if os.getuid() else Path(tempfile.mkdtemp(prefix=TEST_CGROUP, dir=cgroup_parent()))

@@ -26,7 +26,7 @@ MEMBERS = {
         samba/update-ways samba/verify* samba/witness""",
     "systems": "debian lint packages release support samba/4-25* samba/handles samba/packages vm/gfs2 vm/lro",
     ROTATION: """cross vm ctdb/answers docs/try-it packages/bookworm samba/4-25-domain samba/4-25-linux
-        samba/4-25-members""",
+        samba/4-25-members unit""",
 }
 PARTS = [name for name in MEMBERS if name != ROTATION]
 NO_CODE = re.compile(r"doc/(?!examples/).*\.(md|svg|in|\d)|(.*/)?README|COPYING|HACKING|NEWS|SECURITY"

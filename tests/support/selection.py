@@ -20,13 +20,15 @@ NOT_IN_CI = """agent/cib-failover agent/other-nodes agent/smbd-conf agent/smbd-u
     chaos/health cluster/bench cluster/cold-start-cut cluster/cpg-mixed cluster/five-nodes cluster/ipv6
     cluster/lock-down cluster/restart-limit cluster/start cluster/start-fails-alone cluster/start-waits cluster/tickle
     cluster/two-links cluster/wait-for-all cluster/waits ctdb/addresses ctdb/commands ctdb/standby ctdb/standby-two
-    ctdb/subcommands ctdb/traverse monitoring/prometheus samba/clocks samba/desktops samba/multichannel
+    ctdb/subcommands ctdb/traverse model monitoring/prometheus samba/clocks samba/desktops samba/multichannel
     samba/questions samba/rolling-restart samba/sick-node samba/top""".split()
 TIERS = {"short": {"short"}, "rest": {"full"}, "full": {"short", "full"}, "long": {"long"},
          "named": {"short", "full", "long", "named"}, "soak": {"soak"}}
 # Tests that go to Debian unstable run only when they are named, because its faults must not hold a release up
 ON_UNSTABLE = "/unstable", "[unstable]"     # how their names end
 ALONE = "unit", "samba/kill", "samba/4-25-linux", "vm"      # scripts that need all processors, or measure
+# Scripts that only compute. They get the processors' time that the other tests leave, so they hold up none of these.
+IN_GAPS = "unit/build", "lint/tidy"
 WITHOUT_ROOT = "unit", "lint", "sim"        # what any user can run
 SECONDS = 300
 
@@ -47,6 +49,10 @@ class Test:
     @property
     def name(self) -> str:
         return f"{self.title} {self.function}".strip()
+
+    @property
+    def is_in_gaps(self) -> bool:
+        return self.title in IN_GAPS
 
     @property
     def tier(self) -> str:
@@ -78,7 +84,7 @@ def is_in(title: str, names) -> bool:
 def script(path: str) -> Test:
     limit = re.search(r"(?m)^# seconds: (\d+)", (SOURCE / path).read_text())
     return Test(path, "", Path(path).name.partition("-")[0], int(limit[1]) if limit else SECONDS,
-                is_in(title_of(path), ALONE))
+                is_in(title_of(path), ALONE) and title_of(path) not in IN_GAPS)
 
 
 def functions(paths: list[str]) -> list[Test]:

@@ -171,13 +171,19 @@ def test_figures_are_recorded(tree):
 
 def test_figures_decide_what_runs_side_by_side():
     times = {"x/alone": (10, 1), "x/compiles": (300, 600), "x/busy": (200, 200), "x/waits": (120, 12),
-             "x/brief": (60, 12)}
-    plan = Timetable([Test(f"x/test-{name[2:]}", "", "test", 300, name == "x/alone") for name in sorted(times)], times,
-                    jobs=6, load=1.6)
+             "x/brief": (60, 12), "unit/build": (100, 200)}
+    tests = [Test(name.replace("/", "/test-"), "", "test", 300, name == "x/alone") for name in sorted(times)]
+    plan = Timetable(tests, times, jobs=6, load=1.6)
     assert plan.estimate() == "about 8 min"
-    for names in ["x/alone"], ["x/compiles", "x/waits", "x/brief"], ["x/busy"]:
+    for names in ["unit/build", "x/compiles", "x/waits", "x/brief"], ["x/busy"], ["x/alone"]:
         assert [test.name for test in plan.begin()] == names
         plan.running.clear()
+
+
+def test_only_a_test_in_the_gaps_has_the_lowest_priority(tree):
+    tree.script("unit/test-build", "chrt -p $$ | grep SCHED_IDLE")
+    tree.script("unit/run", "chrt -p $$ | grep SCHED_OTHER")
+    assert tree.run("unit")[::2] == (0, {"test-build", "run"})
 
 
 def test_a_part_installs_everything_before_its_first_test(tree):

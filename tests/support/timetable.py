@@ -40,13 +40,17 @@ def most_jobs() -> int:
 class Timetable:
     def __init__(self, tests, times: Times, jobs: int, load: float = LOAD * PROCESSORS) -> None:
         self.times, self.jobs, self.load = times, jobs, load
-        self.waiting = sorted(tests, key=lambda test: (test.is_alone, self.wall_s(test)), reverse=True)
+        # Those that run alone come last, so that what they need can be built in the gaps before
+        self.waiting = sorted(tests, key=lambda test: (not test.is_alone, test.is_in_gaps, self.wall_s(test)),
+                              reverse=True)
         self.running = []
 
     def wall_s(self, test) -> float:
         return self.times[test.name][0] if test.name in self.times else UNKNOWN_PART * test.limit_s
 
     def share(self, test) -> float:
+        if test.is_in_gaps:
+            return 0
         return self.times[test.name][1] / self.wall_s(test) if test.name in self.times else UNKNOWN_SHARE
 
     def fits(self, test) -> bool:

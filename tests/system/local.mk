@@ -44,6 +44,7 @@ check-sim: tests/sim/sim
 	COTDB_BUILD=$(abs_builddir) $(srcdir)/tests/sim/long-mutants-found
 check-asan:
 	SANDBOX_BUILD=$(abs_builddir) $(srcdir)/tests/unit/run
+	SANDBOX_BUILD=$(abs_builddir) $(srcdir)/tests/unit/run --slow
 check-cluster:
 	SANDBOX_BUILD=$(abs_builddir) $(srcdir)/tests/run cluster ctdb agent
 clean-local:

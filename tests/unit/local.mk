@@ -11,6 +11,12 @@ LDADD = $(filter %_world.a,$^) libcommand.a libreport.a libcheck.a libcommand.a 
 	$(CFG_LIBS) $(CMAP_LIBS) -lcorosync_common $(TDB_LIBS) $(SODIUM_LIBS) $(JSON_LIBS) $(XML_LIBS) $(BZ2_LIBS) \
 	$(ZSTD_LIBS) $(VOTEQUORUM_LIBS) $(CMOCKA_LIBS)
 
+# `make check` runs these, but CI does not. They take long, and none is about lost data, locks or access, except for the
+# simulator, which CI runs without the sanitizers.
+slow_tests = tests/sim/sim tests/unit/cli/placement tests/unit/cli/addresses tests/unit/cli/migrate-agent \
+	tests/unit/cli/migrate-settings
+TESTS += $(slow_tests)
+
 include tests/unit/cli/local.mk
 
 # what the test test-cib-settings compares Pacemaker with

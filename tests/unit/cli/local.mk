@@ -8,8 +8,6 @@ tests_unit_cli_facts_SOURCES = tests/unit/cli/facts.c tests/unit/cli/facts_engin
 	tests/unit/daemon/watch/watch_world.c
 tests_unit_cli_facts_LDADD = $(LDADD) $(PACEMAKER_LIBS) $(GLIB_LIBS)
 TESTS += tests/unit/cli/health tests/unit/cli/accept-loss tests/unit/cli/fields tests/unit/cli/help
-TESTS += tests/unit/cli/arguments tests/unit/cli/completion tests/unit/cli/migrate
-TESTS += tests/unit/cli/migrate-agent tests/unit/cli/packaging
-TESTS += tests/unit/cli/command-lines tests/unit/cli/metrics tests/unit/cli/migrate-settings
-TESTS += tests/unit/cli/addresses tests/unit/cli/examples tests/unit/cli/placement
+TESTS += tests/unit/cli/arguments tests/unit/cli/completion tests/unit/cli/migrate tests/unit/cli/packaging
+TESTS += tests/unit/cli/command-lines tests/unit/cli/metrics tests/unit/cli/examples
 TESTS += tests/unit/cli/backups tests/unit/cli/names tests/unit/cli/setup tests/unit/cli/top
