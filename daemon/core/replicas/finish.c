@@ -78,13 +78,29 @@ static bool member_holds(const struct core *c, const struct member *m, const str
 	return false;
 }
 
-bool finish_is_due(const struct core *c, const struct db *db)
+static bool version_is_anywhere(const struct core *c, const struct db *db,
+				const struct core_content *version)
+{
+	VIEW_EACH (m, c->view) {
+		const struct db_told *t = member_reported_db(m, db->db_id);
+
+		if (t != nullptr && content_is_same(&t->content, version))
+			return true;
+	}
+	return false;
+}
+
+bool finish_is_due(const struct core *c, const struct db *db, const struct core_content *becomes)
 {
 	VIEW_EACH (m, c->view) {
 		if (!m->is_planned || m->is_joiner)
 			continue;
-		/* A coordinator that survives has stored whatever it has decided */
-		if (pnn_equal(m->pnn, db->replica->prepared.coordinator) || !member_holds(c, m, db))
+		if (!member_holds(c, m, db))
+			return false;
+		/* A coordinator that survives has stored whatever it has decided. But if it was fenced and has run on, the
+		 * others may have finished its commit, and come back as joiners. */
+		if (pnn_equal(m->pnn, db->replica->prepared.coordinator) &&
+		    !version_is_anywhere(c, db, becomes))
 			return false;
 	}
 	return true;

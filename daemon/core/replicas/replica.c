@@ -454,9 +454,9 @@ static void prepared_resolve(struct core *c, struct db *db)
 	} else if (!finish_applies(db)) {
 		return;
 	} else if (is_served && !r->is_lost && content_is_same(&x.content, &r->content) &&
-		   finish_is_due(c, db)) {
+		   finish_is_due(c, db, &becomes)) {
 		core_log(c, CORE_LOG_NOTICE,
-			 "finishing a commit whose coordinator is gone | db=%s node=%s", db->name,
+			 "finishing a commit whose coordinator was lost | db=%s node=%s", db->name,
 			 node_label(c, r->prepared.coordinator).text);
 		/* This comes before ACCEPT, so that floors and joiners go by the new version */
 		mcast_send_restart(c);

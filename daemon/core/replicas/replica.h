@@ -162,8 +162,8 @@ void replica_failed(struct core *c, const struct db *db, enum reason why, const 
 /* finish.c */
 /* This node holds a commit that it may have to store without a decision */
 bool finish_applies(const struct db *db);
-/* ... and has to, now that the plan is known */
-bool finish_is_due(const struct core *c, const struct db *db);
+/* ... and has to, now that the plan is known. becomes: the version that the commit makes. */
+bool finish_is_due(const struct core *c, const struct db *db, const struct core_content *becomes);
 void finish_holding_send(struct core *c);
 int finish_holding_in(struct core *c, struct member *m, uint8_t type, struct cursor *s);
 

@@ -462,6 +462,52 @@ static void test_view_changes_before_the_decision(void **state)
 	core_free(c);
 }
 
+/* The coordinator was fenced and has run on. node2 comes back as a joiner, with or without having finished the commit. */
+static void test_finished_elsewhere(void **state)
+{
+	(void)state;
+	for (int is_finished = 0; is_finished < 2; is_finished++) {
+		struct world w;
+		struct core *c = with_peer(&w);
+		const struct core_content becomes = { .generation = c->active.generation,
+						      .tag = c->active.tag,
+						      .seq = 2 };
+		const struct member *joiner;
+		struct states s;
+		struct packet p;
+
+		/* An empty database would lose against any other version anyway */
+		commit(c, 1, 1);
+		core_commit_checked(c, p_id(), w.checking, 0);
+		assert_true(output(c, PACKET_PREPARE, &p));
+		assert_int_equal(input(c, PACKET_PREPARED, p.id, nullptr, 0, 0), CORE_TAKEN);
+		core_commit_applied(c, p_id(), w.applying, 0);
+		assert_int_equal(input(c, PACKET_APPLIED, p.id, nullptr, 0, 0), CORE_TAKEN);
+		w.applying = 0;
+
+		commit(c, 1, 2);
+		core_commit_checked(c, p_id(), w.checking, 0);
+		core_revoked(c, (struct incarnation){ { 1 }, PEER_BOOT });
+		core_membership(c, both, 2, ring);
+		states_of(&s, &w, REASON_NONE);
+		s.theirs[9 + LOW_U64] ^= 0x80; /* another boot id */
+		/* Its history says that it has all of this generation, so its own version is chosen */
+		core_multicast(c, pnn_of(0), 1, slice_of(w.sent_before, w.sent_before_len));
+		finish_holding_send(c);
+		deliver(&w);
+		states_in(c, &s);
+		joiner = view_member(c, pnn_of(1));
+		for (size_t i = 0; is_finished && i < joiner->dbs_n; i++)
+			if (joiner->dbs[i].db_id == p_id())
+				joiner->dbs[i].content = becomes;
+		assert_int_equal(w.sent[0], MCAST_ACTIVATE);
+		deliver(&w);
+		assert_int_equal(w.applying != 0, is_finished);
+		assert_true(!is_finished || content_is_same(&w.becomes, &becomes));
+		core_free(c);
+	}
+}
+
 /* What this node has decides, and the peer, which has another content, asks for it */
 static void test_sends(void **state)
 {
@@ -641,6 +687,7 @@ int main(void)
 		cmocka_unit_test(test_nothing_changes_after_state),
 		cmocka_unit_test(test_view_changes),
 		cmocka_unit_test(test_view_changes_before_the_decision),
+		cmocka_unit_test(test_finished_elsewhere),
 		cmocka_unit_test(test_sends),
 		cmocka_unit_test(test_receives),
 		cmocka_unit_test(test_base_is_dropped),
