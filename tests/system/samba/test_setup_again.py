@@ -69,7 +69,7 @@ def test_interrupted_after_each_step(cluster):
             refuses(c, "cotdb setup", "unfinished; continue it with: " + SETUP)
     assert [change.split()[0] for change in changes] == \
         ["crm_attribute", "ssh", "mkdir", "mkdir", "cibadmin",
-         *["net"] * (6 + ("getwd cache" in c.sh(1, "net conf list"))), "crm_attribute", "cibadmin"]
+         *["net"] * (6 + ("getwd cache" in c.sh(1, "net conf list"))), "cibadmin"]
     assert "setup-unfinished" not in health_problems(c, 1)
     user_add(c)
     expect_verified(c, options="--failover --yes")
