@@ -24,7 +24,8 @@ MEMBERS = {
         samba/other-ports samba/pair-failover samba/probes samba/restart-order samba/rolling-restart samba/serving
         samba/sick-node samba/slow-* samba/stay-empty samba/streams samba/switch-restart samba/syslog samba/top*
         samba/update-ways samba/verify* samba/witness""",
-    "systems": "debian lint packages release support samba/4-25* samba/handles samba/packages vm/gfs2 vm/lro",
+    "systems": """debian lint packages release support docs/operations samba/4-25* samba/handles samba/packages vm/gfs2
+        vm/lro""",
     ROTATION: """cross vm ctdb/answers docs/try-it packages/bookworm samba/4-25-domain samba/4-25-linux
         samba/4-25-members unit""",
 }
