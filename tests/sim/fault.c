@@ -67,7 +67,8 @@ static void fault_on_resume(struct sim *s, void *object, void *data, uint64_t nu
 		break;
 	case FAULT_STOP_DAEMON:
 	case FAULT_STOP_ALL:
-		n->is_wanted = true;
+		/* Healing has ended this fault already, and a later scenario may have stopped the node again */
+		n->is_wanted |= !s->is_healing;
 		break;
 	case FAULT_LOCK_ALIEN:
 		s->is_lock_alien = false;
@@ -82,9 +83,9 @@ static void fault_on_stop(struct sim *s, void *object, void *data, uint64_t numb
 	struct vnode *n = object;
 
 	(void)data;
-	n->is_wanted = s->is_healing;
 	if (s->is_healing)
 		return;
+	n->is_wanted = false;
 	vnode_stop_daemon(s, n);
 	event_after(s, fault_length_us(s), fault_on_resume, n, NULL, number);
 }
