@@ -19,6 +19,7 @@ libcommon_a_SOURCES = \
 	daemon/common/log_writer.c daemon/common/log_writer.h \
 	daemon/common/loop.c daemon/common/loop.h \
 	daemon/common/fault.def daemon/common/options.c daemon/common/options.def daemon/common/options.h \
+	daemon/common/options_usable.c \
 	daemon/common/options_reload.c daemon/common/options_reload.h \
 	daemon/common/saved_file.c daemon/common/saved_file.h \
 	daemon/common/serving.c daemon/common/serving.h \

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-3.0-or-later */
 /*
  * options.c: one row of options.def becomes its parser and its line of --help. Values are checked
- * against their type here; what they mean together is the supervisor's to judge.
+ * against their type here; options_usable.c judges the rest.
  */
 #include "options.h"
 

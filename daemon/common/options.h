@@ -58,6 +58,8 @@ uint64_t option_default(enum option_id id);
 /* One --name=VALUE ('-' and '_' alike). 0; -ENOENT: no such option; -EINVAL: no valid value; error
  * gets a sentence that names the option, what is wrong and what would be right. */
 int options_parse(struct options *o, const char *arg, char *error, size_t error_size);
+/* Whether the daemon can start with them. If not, error gets a sentence about the first fault. */
+[[nodiscard]] bool options_are_usable(const struct options *o, char *error, size_t size);
 /* Those that are set, each as --name=VALUE and a newline, which no value has. 0 or -EMSGSIZE */
 int options_lines(const struct options *o, char lines[OPTIONS_LINES_SIZE]);
 /* The same as a command line: [0] is free for the program, and two NULLs end it, so there is room for one argument

@@ -4,7 +4,6 @@
  * in one sentence why, and its exit code is the reason's, so that Pacemaker knows whether to try
  * again, elsewhere, or not at all.
  */
-#include <arpa/inet.h>
 #include <corosync/cmap.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -24,7 +23,6 @@
 #include "daemon/common/directory.h"
 #include "daemon/common/log.h"
 #include "daemon/common/socket_path.h"
-#include "lib/payload.h"
 #include "lib/text.h"
 
 /* A database file of the usual hash size takes 4.3 MB before the first record, and Samba has about
@@ -52,60 +50,12 @@ static enum reason write_reason(int error)
 	return error == ENOSPC || error == EDQUOT ? REASON_NO_SPACE : REASON_NO_FOLDER;
 }
 
-static bool is_address(const char *text)
-{
-	uint8_t raw[16];
-
-	return inet_pton(AF_INET, text, raw) == 1 || inet_pton(AF_INET6, text, raw) == 1;
-}
-
-static int service_addresses_check(const char *list, struct start_error *e)
-{
-	char word[CTDB_ADDRESS_TEXT_SIZE];
-	struct ctdb_address ip;
-	int rc;
-
-	while ((rc = ctdb_address_next(&list, &ip, word)) > 0)
-		;
-	if (rc == 0)
-		return REASON_NONE;
-	text_end(word);
-	return refuse(e, REASON_BAD_OPTION,
-		      "option --service_addresses: '%s' must be a numeric IPv4 or IPv6 address, "
-		      "without a netmask",
-		      word);
-}
-
 int start_options_check(const struct options *o, struct start_error *e)
 {
-	const struct sockaddr_un sun = { 0 };
-
-	if (log_level_by_name(o->text[OPTION_log_level]) < 0)
-		return refuse(
-		    e, REASON_BAD_OPTION,
-		    "option --log_level: '%s' must be error, warning, notice, info, debug or trace",
-		    o->text[OPTION_log_level]);
-	if (*o->text[OPTION_address] != '\0' && !is_address(o->text[OPTION_address]))
-		return refuse(e, REASON_BAD_OPTION,
-			      "option --address: '%s' must be a numeric IPv4 or IPv6 address",
-			      o->text[OPTION_address]);
-	if (strcmp(o->text[OPTION_transport], "tcp") != 0 &&
-	    strcmp(o->text[OPTION_transport], "cpg") != 0)
-		return refuse(e, REASON_BAD_OPTION, "option --transport: '%s' must be tcp or cpg",
-			      o->text[OPTION_transport]);
-	if (strlen(o->text[OPTION_socket]) >= sizeof(sun.sun_path) ||
-	    strlen(o->text[OPTION_run_dir]) + 20 >= sizeof(sun.sun_path))
-		return refuse(e, REASON_BAD_OPTION,
-			      "options --socket and --run_dir: a socket's path must be shorter "
-			      "than %zu characters",
-			      sizeof(sun.sun_path));
-	if (strcmp(o->text[OPTION_volatile_dir], o->text[OPTION_persistent_dir]) == 0)
-		return refuse(
-		    e, REASON_BAD_OPTION,
-		    "options --volatile_dir and --persistent_dir must be different directories");
-	if (o->number[OPTION_workers] == 0 || o->number[OPTION_workers] > 64)
-		return refuse(e, REASON_BAD_OPTION, "option --workers must be from 1 to 64");
-	return service_addresses_check(o->text[OPTION_service_addresses], e);
+	if (options_are_usable(o, e->text, sizeof(e->text)))
+		return REASON_NONE;
+	e->why = REASON_BAD_OPTION;
+	return (int)e->why;
 }
 
 int start_folders_make(const struct options *o, struct start_error *e)

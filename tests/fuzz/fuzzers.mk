@@ -14,7 +14,7 @@ objects = $(patsubst $(top)/%.c,%.o,$(wildcard $(1:%=$(top)/%.c)))
 tested := $(filter-out %/cib_corosync.o %/cib_fetch.o %/cib_schema.o,$(call objects, \
 	$(addprefix lib/,address codec cursor duration fd jenkins monotonic payload* proc protocol reason reclock_spec shell_word \
 		run_file samba_deletion samba_notify samba_open samba_record version_none veto smbd/claim smbd/probe smbd/smb[12] smbd/tree_connect status/field) \
-	$(addprefix daemon/common/,directory fatal journal* log loop options saved_file serving* socket_path \
+	$(addprefix daemon/common/,directory fatal journal* log loop options* saved_file serving* socket_path \
 		child filesystem ipc log_queue log_writer space tunable_table) \
 	$(addprefix daemon/engine/,addresses/[acfs]* addresses/kept addresses/kernel_message clients/* controls/* \
 		deletions/* status/* waits/* realtime transport/transport_crypt transport/transport_handshake) \

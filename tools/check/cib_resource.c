@@ -275,6 +275,7 @@ static bool is_of_agent(const char *name)
 void check_options(const struct check *c, const struct cib_primitive *p, struct options *options)
 {
 	struct options unused = *options;
+	char error[CIB_TEXT_SIZE];
 
 	for (size_t i = 0; i < OPTION_COUNT_OF; i++) {
 		struct cib_value v = cib_param(p, option_table[i].name);
@@ -283,6 +284,8 @@ void check_options(const struct check *c, const struct cib_primitive *p, struct 
 		    check_option(c, p, option_table[i].name, v.text, options))
 			options->text[i] = v.text;
 	}
+	if (!options_are_usable(options, error, sizeof(error)))
+		cib_findings_add(c->f, CIB_RULE_BAD_PARAMETER, 0, "%s: %s", shown(p->id), error);
 	/* Parameters inherited from a group or clone may be meant for other resources */
 	for (size_t i = 0; i < p->n_own_params; i++) {
 		size_t k = 0;

@@ -140,6 +140,10 @@ void check_in_force(const struct cib *cib, struct json_object *statuses, struct 
 {
 	const struct cib_primitive *p = cib_cotdb(cib);
 
+	/* The fix for a difference is a restart, which would fail on every node */
+	for (size_t i = 0; i < f->n; i++)
+		if (f->list[i].rule == CIB_RULE_BAD_PARAMETER)
+			return;
 	for (int id = 0; id < OPTION_COUNT_OF && p != NULL && p->id != NULL; id++)
 		option_compare(p, (enum option_id)id, statuses, f);
 }

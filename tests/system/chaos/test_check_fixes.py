@@ -87,7 +87,7 @@ def change_unnoticed(r, name, value):
     return r.fix("not-in-force", name, value)
 
 
-@case("resources", "not-in-force", "crm_standby --update", "crm_standby --delete")
+@case("resources", "not-in-force", "crm_standby --update", "crm_standby --delete", "cotdb wait-serving")
 def _(r):
     """The admin goes on to the next node as soon as the command returns, so this one has to serve by then"""
     fix = change_unnoticed(r, "lock_timeout", "8s")

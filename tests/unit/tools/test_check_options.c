@@ -62,6 +62,13 @@ static void differences(void **state)
 				       f.list[k].text + skip);
 		}
 		assert_string_equal(text, rows[i].found);
+
+		/* No restart is advised while it would fail */
+		cib_findings_free(&f);
+		f = (struct cib_findings){};
+		cib_findings_add(&f, CIB_RULE_BAD_PARAMETER, 0, "p");
+		check_in_force(cib, statuses, &f);
+		assert_int_equal(f.n, 1);
 		json_object_put(statuses);
 		cib_findings_free(&f);
 		cib_free(cib);

@@ -179,6 +179,14 @@ static void each_rule(void **state)
 		{ "failure-timeout", "migration-threshold", CIB_RULE_START_RETRY },
 		{ "recovery_lock\" value=\"/clusterfs/.cotdb.lock\"", "port\" value=\"0\"",
 		  CIB_RULE_BAD_PARAMETER },
+		/* What only the daemon's start would refuse */
+		{ "<nvpair name=\"recovery_lock\"",
+		  "<nvpair name=\"log_level\" value=\"verbose\" id=\"x\"/><nvpair "
+		  "name=\"recovery_lock\"",
+		  CIB_RULE_BAD_PARAMETER },
+		{ "<nvpair name=\"recovery_lock\"",
+		  "<nvpair name=\"workers\" value=\"0\" id=\"x\"/><nvpair name=\"recovery_lock\"",
+		  CIB_RULE_BAD_PARAMETER },
 		{ "/clusterfs/.cotdb.lock", "", CIB_RULE_NO_RECOVERY_LOCK },
 		{ "id=\"2\" uname", "id=\"3\" uname", CIB_RULE_NODE_ID },
 		{ "uname=\"node2\"", "uname=\"node9\"", CIB_RULE_NODE_NAME },
