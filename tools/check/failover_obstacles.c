@@ -84,13 +84,11 @@ static void mode_scan(struct simulation *s, xmlNode *pair, const char *node, boo
 	if (!is_on(pair, mode))
 		return;
 	o.what = text_format("%s is %s %s", node, is_standby ? "on" : "in", mode);
-	if (is_transient)
-		o.command =
-		    text_format("crm_attribute --node %s --name %s --lifetime reboot --delete",
-				cib_word(node).text, mode);
+	if (is_standby)
+		o.command = text_format(FIX_END_STANDBY, cib_word(node).text);
 	else
-		o.command = text_format("%s%s", is_standby ? FIX_END_STANDBY : FIX_END_MAINTENANCE,
-					cib_word(node).text);
+		o.command = text_format(FIX_END_MAINTENANCE "%s%s", cib_word(node).text,
+					is_transient ? " --lifetime reboot" : "");
 	obstacle_add(s, pair, o);
 }
 

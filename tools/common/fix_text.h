@@ -18,8 +18,12 @@
 #define FIX_STOP		       FIX_SET_META("target-role", "Stopped")
 
 #define FIX_SET_PROPERTY(name, value) "crm_attribute --name " name " --update " value
-/* The node's name follows these */
-#define FIX_END_STANDBY	    "crm_standby --delete --node "
+/*
+ * A format for the node. `crm node standby NODE reboot` writes into the CIB's status itself (do_standby() of crmsh 4.4),
+ * so pacemaker-attrd sees no change in the deletion, and only its refresh removes that attribute.
+ */
+#define FIX_END_STANDBY "crm_standby --delete --node %s && attrd_updater --refresh"
+/* The node's name follows this */
 #define FIX_END_MAINTENANCE "crm_attribute --delete --name maintenance --node "
 /* A format for the resource and the node */
 #define FIX_CLEAN_UP "crm_resource --cleanup -r %s --node %s"

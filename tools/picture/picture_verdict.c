@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include "lib/shell_word.h"
 #include "lib/text.h"
+#include "tools/common/fix_text.h"
 #include "tools/common/text_list.h"
 
 /* ---- shares ---- */
@@ -197,8 +198,7 @@ static void pacemaker_judge(const struct picture *p, struct node *n)
 	if (field_bool(n->cib, "is_banned", false))
 		reason_add(n, UNREADY_FINAL, "it is banned; see cotdb health");
 	if (field_bool(n->cib, "is_standby", false))
-		reason_add(n, UNREADY_FINAL,
-			   "it is on standby; to end that: crm_standby --delete --node %s",
+		reason_add(n, UNREADY_FINAL, "it is on standby; to end that: " FIX_END_STANDBY,
 			   shell_word(n->name).text);
 	if (!field_is(n->cib, "state", "online"))
 		reason_add(n, UNREADY_PENDING, "%s has not joined Pacemaker's cluster", n->name);

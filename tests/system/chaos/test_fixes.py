@@ -485,6 +485,8 @@ def _(r):
     status = cotdb_status(r.c, 1)
     assert status["active_ms"] > before_ms + status["recovery"]["since_ms"], "node1 has served all the time"
     r.follow("node-standby", about=3)
+    r.c.sh(1, f"crm node standby {r.c.name(3)} reboot && crm_resource --wait", 120)
+    r.follow("node-standby", about=3)
 
 
 @case("nodes", "node-emptied")

@@ -32,11 +32,13 @@ const char *const health_status_names[HEALTH_UNKNOWN + 1] = { "ok", "warning", "
 /* The caller frees the result. */
 static char *command_of(const char *command, const char *word)
 {
-	const char *last = strrchr(command, ' ');
+	const char *first = strstr(command, " NODE && ");
+	const char *at = first != nullptr ? first : strrchr(command, ' ');
 
-	if (word == NULL || last == NULL || last[1] < 'A' || last[1] > 'Z')
+	if (word == nullptr || at == nullptr || at[1] < 'A' || at[1] > 'Z')
 		return text_copy(command);
-	return text_format("%.*s %s", (int)(last - command), command, shell_word(word).text);
+	return text_format("%.*s %s%s", (int)(at - command), command, shell_word(word).text,
+			   strchrnul(at + 1, ' '));
 }
 
 static void time_add(const struct judge *j, json *problem, uint64_t for_ms)
