@@ -17,8 +17,7 @@ FILE_RULES = {
     "no-monitor", "no-quorum-dlm", "no-quorum-ignore", "no-stickiness", "not-cloned", "not-interleaved", "not-ordered",
     "not-placed", "old-resource", "remote-allowed", "start-retry", "start-timeout", "stop-on-fail", "stop-timeout",
     "unmanaged"}
-SERVED_COMMANDS = {"cibadmin --delete", "crm_attribute --node", "crm_resource --cleanup", "crm_standby --delete",
-                   "attrd_updater --refresh"}
+SERVED_COMMANDS = {"cibadmin --delete", "crm_resource --cleanup", "crm_standby --delete", "attrd_updater --refresh"}
 SERVED_RULES = {
     "address-nowhere", "clone-max", "clone-max-open", "clone-max-smbd", "failover-blocked", "failover-suspended",
     "fencing-disabled", "monitor-on-fail", "monitor-timeout", "no-link-rule", "no-monitor", "no-quorum-dlm",
