@@ -291,10 +291,12 @@ const struct mcast_kind *parts_mcast(uint8_t type)
 		   : NULL;
 }
 
-void parts_history(struct core *c)
+bool parts_history(struct core *c)
 {
-	finish_holding_send(c);
+	const bool has_sent_holding = finish_holding_send(c);
+
 	db_history_send(c);
+	return has_sent_holding;
 }
 
 size_t parts_state_size(const struct core *c)

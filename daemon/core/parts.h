@@ -49,7 +49,7 @@ struct mcast_kind {
 };
 const struct mcast_kind *parts_mcast(uint8_t type); /* NULL: there is none */
 /* What STATE reports about databases, and what is sent before it */
-void parts_history(struct core *c);
+bool parts_history(struct core *c); /* true: a HOLDING was sent */
 size_t parts_state_size(const struct core *c);
 void parts_state_write(const struct core *c, struct writer *w);
 int parts_state_read(struct member *m, struct cursor *s);

@@ -7,7 +7,7 @@
  * STATE and RESTART name a view by its members, the others also by every member's STATE (view.c).
  *
  *   STATE        u64 boot id, u32 protocol min, max, u32 last generation, u32 active generation,
- *                u8 is leader, u32 topology verdict, u64 round, text name, text address, u16 port,
+ *                u8 STATE_ flags, u32 topology verdict, u64 round, text name, text address, u16 port,
  *                32 bytes key, INCS known, INCS in active generation, INCS started,
  *                u32 n, n x (u32 pnn, u64 boot id, u8 kind) facts, u32 n, n x (u32 flags, text
  *                name, u32 generation, u32 tag, u64 sequence number, u8 1 damaged | 2 behind | 4 to be
@@ -123,16 +123,21 @@ static int incarnations_read(struct cursor *m, struct incarnation **list, size_t
 	return 0;
 }
 
-/* The first counts for active members, the second for others */
-enum { STATE_LEADER = 1, STATE_OUTSIDE = 2 };
+/* The first counts for active members, the second for others. Release 0.7 neither sets nor reads the third. */
+enum { STATE_LEADER = 1, STATE_OUTSIDE = 2, STATE_AFTER_HOLDING = 4 };
 
 void mcast_send_state(struct core *c)
 {
 	struct node *self = c->node[c->self.v];
 	struct writer w;
+	uint8_t is;
 
 	ASSERT(I6, c->membership->writing_n == 0); /* STATE says what the files hold */
-	parts_history(c);
+	is = parts_history(c) ? STATE_AFTER_HOLDING : 0;
+	if (c->active.generation != 0 && node_is_self(c, c->active.leader))
+		is |= STATE_LEADER;
+	if (c->active.generation == 0 && c->membership->was_outside)
+		is |= STATE_OUTSIDE;
 	w = mcast_view(c, MCAST_STATE,
 		       2048 +
 			   (c->membership->known_n + c->active.n + c->membership->started_n) * 12 +
@@ -142,12 +147,7 @@ void mcast_send_state(struct core *c)
 	writer_u32(&w, CORE_PROTOCOL);
 	writer_u32(&w, c->membership->generation);
 	writer_u32(&w, c->active.generation);
-	writer_u8(
-	    &w,
-	    (uint8_t)((c->active.generation != 0 && node_is_self(c, c->active.leader) ? STATE_LEADER
-										      : 0) |
-		      (c->active.generation == 0 && c->membership->was_outside ? STATE_OUTSIDE
-									       : 0)));
+	writer_u8(&w, is);
 	writer_u32(&w, c->membership->topology);
 	writer_u64(&w, c->view->round);
 	writer_text(&w, self->name);
@@ -249,6 +249,7 @@ int mcast_state_in(struct core *c, struct member *m, uint8_t type, struct cursor
 		return -EBADMSG;
 	m->is_leader = (is & STATE_LEADER) != 0;
 	m->is_outside = (is & STATE_OUTSIDE) != 0;
+	m->has_sent_holding = (is & STATE_AFTER_HOLDING) != 0;
 	m->topology = topology < REASON_COUNT ? (enum reason)topology : REASON_TOPOLOGY;
 	version_read(m, min, max);
 	/* What another version has behind these is not for us to read: it is kept out */

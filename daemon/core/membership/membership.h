@@ -66,17 +66,18 @@ struct member {
 	struct held_commit *held; /* its HOLDING */
 	size_t held_n;
 	uint64_t held_round;
-	bool has_other_db;    /* than the cluster has under this name or id: evicted (db.c) */
-	bool has_told_links;  /* as joiner */
-	struct node_set cut;  /* it cannot exchange data with these */
-	bool is_leader;	      /* of active_generation */
-	bool is_outside;      /* it was not in last_generation */
-	bool is_readable;     /* all of its STATE could be read */
-	bool is_compatible;   /* ... and it may share a generation with this node */
-	bool lacks_fencer;    /* as its last FENCER has said (asker.c) */
-	bool has_failed_lock; /* as leader of this view */
-	uint64_t lock_ino;    /* of the file that it tried; 0: not reported */
-	uint64_t held_ino;    /* of the file that it holds as the leader */
+	bool has_sent_holding; /* before this STATE, which does not mean that it has arrived */
+	bool has_other_db;     /* than the cluster has under this name or id: evicted (db.c) */
+	bool has_told_links;   /* as joiner */
+	struct node_set cut;   /* it cannot exchange data with these */
+	bool is_leader;	       /* of active_generation */
+	bool is_outside;       /* it was not in last_generation */
+	bool is_readable;      /* all of its STATE could be read */
+	bool is_compatible;    /* ... and it may share a generation with this node */
+	bool lacks_fencer;     /* as its last FENCER has said (asker.c) */
+	bool has_failed_lock;  /* as leader of this view */
+	uint64_t lock_ino;     /* of the file that it tried; 0: not reported */
+	uint64_t held_ino;     /* of the file that it holds as the leader */
 	enum reason topology;
 	/* What the refused try brought */
 	bool is_joiner, has_tried;

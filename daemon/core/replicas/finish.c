@@ -21,7 +21,7 @@ bool finish_applies(const struct db *db)
 	return w->fsm.state == PREPARED_HELD && w->len > 0;
 }
 
-void finish_holding_send(struct core *c)
+bool finish_holding_send(struct core *c)
 {
 	struct writer w = mcast_view(c, MCAST_HOLDING, 12 + 16 * c->databases->n), head;
 	uint32_t n = 0;
@@ -42,6 +42,7 @@ void finish_holding_send(struct core *c)
 	writer_u32(&head, n);
 	if (n > 0)
 		mcast_send(c, &w);
+	return n > 0;
 }
 
 int finish_holding_in(struct core *c, struct member *m, uint8_t type, struct cursor *s)
@@ -64,6 +65,17 @@ int finish_holding_in(struct core *c, struct member *m, uint8_t type, struct cur
 			return -EBADMSG;
 	}
 	return 0;
+}
+
+/* A view has the same name whenever it has the same members. So if a node has come and gone, a STATE from before that
+ * counts, although the HOLDING before it was dropped in between. That member's next STATE comes before its ACCEPT and
+ * restarts the view, so this plan never becomes active. */
+bool finish_lacks_holding(const struct core *c)
+{
+	VIEW_EACH (m, c->view)
+		if (m->is_planned && m->has_sent_holding && m->held_round != m->round)
+			return true;
+	return false;
 }
 
 static bool member_holds(const struct core *c, const struct member *m, const struct db *db)

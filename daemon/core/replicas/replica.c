@@ -451,7 +451,7 @@ static void prepared_resolve(struct core *c, struct db *db)
 	if (is_served && content_is_same(&x.content, &becomes) &&
 	    !content_is_same(&r->content, &becomes)) {
 		prepared_apply(c, db);
-	} else if (!finish_applies(db)) {
+	} else if (!finish_applies(db) || finish_lacks_holding(c)) {
 		return;
 	} else if (is_served && !r->is_lost && content_is_same(&x.content, &r->content) &&
 		   finish_is_due(c, db, &becomes)) {

@@ -164,7 +164,10 @@ void replica_failed(struct core *c, const struct db *db, enum reason why, const 
 bool finish_applies(const struct db *db);
 /* ... and has to, now that the plan is known. becomes: the version that the commit makes. */
 bool finish_is_due(const struct core *c, const struct db *db, const struct core_content *becomes);
-void finish_holding_send(struct core *c);
+/* What a planned member holds is not known, so neither is whether to store a commit */
+bool finish_lacks_holding(const struct core *c);
+/* False: this node holds nothing, and has sent nothing */
+bool finish_holding_send(struct core *c);
 int finish_holding_in(struct core *c, struct member *m, uint8_t type, struct cursor *s);
 
 /* transfer.c */

@@ -462,6 +462,28 @@ static void test_view_changes_before_the_decision(void **state)
 	core_free(c);
 }
 
+/* A STATE has arrived without the HOLDING that was sent before it, so the plan decides nothing about the commit */
+static void test_holding_is_lost(void **state)
+{
+	const struct core_member self = { .pnn = { 0 }, .pid = 1 };
+	uint8_t buf[256];
+	const struct slice records = records_of(buf, sizeof(buf), p_id(), 1);
+	struct world w;
+	struct core *c = with_peer(&w);
+
+	(void)state;
+	assert_int_equal(input(c, PACKET_PREPARE, 8, records.p, records.len, 1), CORE_TAKEN);
+	core_commit_checked(c, p_id(), w.checking, 0);
+	core_revoked(c, (struct incarnation){ { 1 }, PEER_BOOT });
+	core_membership(c, &self, 1, ring);
+	deliver(&w);
+	assert_int_equal(w.sent[0], MCAST_ACTIVATE);
+	deliver(&w);
+	assert_true(finish_applies(db_get(c, p_id())));
+	assert_int_equal(w.applying, 0);
+	core_free(c);
+}
+
 /* The coordinator was fenced and has run on. node2 comes back as a joiner, with or without having finished the commit. */
 static void test_finished_elsewhere(void **state)
 {
@@ -687,6 +709,7 @@ int main(void)
 		cmocka_unit_test(test_nothing_changes_after_state),
 		cmocka_unit_test(test_view_changes),
 		cmocka_unit_test(test_view_changes_before_the_decision),
+		cmocka_unit_test(test_holding_is_lost),
 		cmocka_unit_test(test_finished_elsewhere),
 		cmocka_unit_test(test_sends),
 		cmocka_unit_test(test_receives),
